@@ -5,13 +5,10 @@ export default {
   ...base,
   includeEntryExports: true,
   include: ['files', 'exports'],
-  // Released names stay. `@internal` marks an export that exists for tests.
-  tags: ['-deprecated'],
   ignoreIssues: {
     // An unused re-export is reported where it is defined.
     '**/{index,browser,machines,all,testing}.ts': ['exports'],
     '**/testing/**': ['exports'],
-    '{apps,packages}/*/compat/**': ['exports'],
     // The bundler imports these in place of other modules.
     '{apps/tab/src/polyfills,packages/*/src/browser}/**': ['exports'],
     // Only the maintainers' scripts use these.

@@ -25,12 +25,10 @@ function listLines(parent: Command, prefix: string): string[] {
     .createHelp()
     .visibleCommands(parent)
     .filter((command) => parent.commands.includes(command))
-    .flatMap((command) =>
-      [command.name(), ...command.aliases()].flatMap((name) => {
-        const path = prefix + name
-        return [[path, ...listInheritedOptions(command, path)].join(' '), ...listLines(command, `${path} `)]
-      }),
-    )
+    .flatMap((command) => {
+      const path = prefix + command.name()
+      return [[path, ...listInheritedOptions(command, path)].join(' '), ...listLines(command, `${path} `)]
+    })
 }
 
 export function renderCommandList(): string {

@@ -34,8 +34,7 @@ if (command === undefined || command === '--force') {
   await build()
   await runTests('end-to-end tests', ['--project=e2e*', ...args])
 } else if (command === 'platform') await testPlatform(args)
-// Releases up to 0.5.0 had the two options.
-else if (['soak', '--long', '--heavy'].includes(command)) await soak()
+else if (command === 'soak') await soak()
 else fail('npm test takes no paths. See test:e2e, test:platform and test:soak, or use npx vitest run PATH', 2)
 
 async function build(): Promise<void> {
@@ -101,10 +100,8 @@ async function soak(): Promise<void> {
 /** Runs the platform's own program, or else its test files. */
 async function testPlatform([name = '', ...rest]: readonly string[]): Promise<void> {
   const names = readdirSync('test/platform').filter((entry) => !entry.includes('.'))
-  // Up to 0.5.0, `test:suite` also ran the escape suite.
-  if (![...names, 'escape'].includes(name))
-    fail(`Usage: npm run test:platform -- ${names.join('|')} [ARGUMENT…]`, 2)
-  const folder = name === 'escape' ? 'test/escape/' : `test/platform/${name}/`
+  if (!names.includes(name)) fail(`Usage: npm run test:platform -- ${names.join('|')} [ARGUMENT…]`, 2)
+  const folder = `test/platform/${name}/`
   await build()
   if (existsSync(`${folder}main.ts`)) await run(name, [process.execPath, `${folder}main.ts`, ...rest])
   else if (existsSync(`${folder}main.sh`)) await run(name, ['sh', `${folder}main.sh`, ...rest])

@@ -23,7 +23,7 @@ interface Cost {
 }
 
 /**
- * NET-7: the cost of the requests behind `askee volunteers`, `status`, `trust`, `campaigns` and their screens, with 10,000
+ * NET-7: the cost of the requests behind `askee volunteers`, `status`, `trust`, `jobs` and their screens, with 10,000
  * volunteers. The agent, its control socket and the client are real, and share this process. The volunteers are pretended.
  */
 export async function measureCrowdViews(log: ProgressLogger): Promise<BenchmarkResult[]> {

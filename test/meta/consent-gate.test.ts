@@ -84,9 +84,7 @@ function bypasses(files: readonly { readonly path: string; readonly code: string
 }
 
 const sources = listProjectFiles()
-  .filter(
-    (path) => /^(packages|apps)\/[\w-]+\/(src|compat)\/.*\.ts$/.test(path) && !/\/src\/testing\//.test(path),
-  )
+  .filter((path) => /^(packages|apps)\/[\w-]+\/src\/.*\.ts$/.test(path) && !/\/src\/testing\//.test(path))
   .map((path) => ({ path, code: readFileSync(path, 'utf8') }))
 
 describe('the consent gate', () => {

@@ -22,7 +22,7 @@ const REAL_TIME = [
 const files = listProjectFiles().filter((file) => existsSync(file))
 const code = files.filter((file) => /\.(ts|tsx|rs|js|mjs)$/.test(file))
 const packageSources = code.filter(
-  (file) => /^packages\/[\w-]+\/(?:src|compat)\//.test(file) && !/\/src\/testing\//.test(file),
+  (file) => /^packages\/[\w-]+\/src\//.test(file) && !/\/src\/testing\//.test(file),
 )
 
 /** A file's code without its comments. */
@@ -46,7 +46,7 @@ describe('the codebase', () => {
     const startsNode = /\bfork\(|(?:(?:spawn|execFile)\w*\)?\(\s*|file: )process\.execPath/g
     const count = (file: string, pattern: RegExp): number => withoutComments(file).match(pattern)?.length ?? 0
     const offenders = code
-      .filter((file) => /^(?:apps|packages)\/[\w-]+\/(?:src|compat)\//.test(file))
+      .filter((file) => /^(?:apps|packages)\/[\w-]+\/src\//.test(file))
       .filter((file) => count(file, startsNode) > count(file, /--disable-sigusr1/g))
     expect(offenders).toEqual([])
   })

@@ -51,7 +51,7 @@ describe('the table of the data directory', () => {
   // test/e2e/storage/damage.test.ts checks the files that running agents write.
   it('STO-3 has every name that a command or app joins to the data directory', () => {
     const names = listProjectFiles()
-      .filter((file) => /^(apps|packages)\/[\w-]+\/(src|compat)\/.*\.ts$/.test(file))
+      .filter((file) => /^(apps|packages)\/[\w-]+\/src\/.*\.ts$/.test(file))
       .flatMap((file) => [...readFileSync(file, 'utf8').matchAll(JOINED_NAME)].map(([, name = '']) => name))
     expect(names).toContain('control.sock')
     expect(names.filter((name) => classifyFile(name) === undefined)).toEqual([])

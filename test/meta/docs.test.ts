@@ -53,7 +53,7 @@ describe('the documentation', () => {
 
   it('OPS-2 has every page that a message or comment names', () => {
     const named = files
-      .filter((file) => /\/(src|compat)\/.*\.(tsx?|rs|py)$/.test(file))
+      .filter((file) => /\/src\/.*\.(tsx?|rs|py)$/.test(file))
       .flatMap((file) => readFileSync(file, 'utf8').match(/(?<![\w/])docs\/[\w/-]+\.md/g) ?? [])
     expect(named).not.toEqual([])
     expect(named.filter((page) => !anchors.has(page))).toEqual([])

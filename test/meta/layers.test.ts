@@ -16,7 +16,7 @@ const PATH = /['"`]((?:\.\.|apps|packages)\/[\w/.-]*)/g
 const COMMENT = /^\s*(?:\/\/|\/?\*).*$/gm
 
 const sources = listProjectFiles().filter((file) =>
-  /^(packages|apps)\/[\w-]+\/(src|compat|bin|child)\/.*\.(tsx?|[cm]?js)$/.test(file),
+  /^(packages|apps)\/[\w-]+\/(src|bin|child)\/.*\.(tsx?|[cm]?js)$/.test(file),
 )
 
 function packageOf(file: string): string {

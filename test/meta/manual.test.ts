@@ -6,8 +6,7 @@ import { createProgram } from '../../apps/cli/src/program.ts'
 import { listProjectFiles } from '../../scripts/test-names.ts'
 
 /** The files whose text can reach a user. */
-const SHIPPED =
-  /^(?:(?:apps|packages|native-sandbox)\/[\w-]+\/(?:src|compat|bin|child|page|templates)|installers)\//
+const SHIPPED = /^(?:(?:apps|packages|native-sandbox)\/[\w-]+\/(?:src|bin|child|page|templates)|installers)\//
 /** Comments for developers. Those that begin with `#` count as messages, because users read the installers' units. */
 const COMMENT = /^\s*(?:\/\/.*|\/\*[\s\S]*?\*\/)/gm
 /** A Python module's own docstring. */

@@ -7,7 +7,7 @@ import { type ResolveFnOutput, registerHooks } from 'node:module'
 const RELATIVE_FILE = /^\.\.?\/.*\.[jt]s$/
 const PACKAGE_NAME = /^[@a-z][^:?]*$/
 /** The package that a URL belongs to, or else its folder. */
-const SCOPE = /^.*\/(?:node_modules\/(?:@[^/]+\/)?[^/]+|(?:apps|packages)\/[^/]+(?=\/(?:src|compat)))\/|^.*\//
+const SCOPE = /^.*\/(?:node_modules\/(?:@[^/]+\/)?[^/]+|(?:apps|packages)\/[^/]+(?=\/src))\/|^.*\//
 
 const packages = new Map<string, ResolveFnOutput>()
 

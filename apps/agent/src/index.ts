@@ -12,7 +12,7 @@ export {
   retainSecretFile,
   unlockWithPassphraseFile,
 } from '@askee/data-directory'
-export { applyProxyToFetch, hasPublicAddress, isPrivateHost } from '@askee/network'
+export { hasPublicAddress, isPrivateHost } from '@askee/network'
 export {
   type AcceptRestoredDataInit,
   type AcceptRestoredDataResult,
@@ -28,7 +28,6 @@ export {
   runAsStandby,
   waitingForLeaseError,
 } from '@askee/recovery/node'
-export * from '../compat/index.ts'
 export { type Agent, checkDataCompatibility, type FaultInjectionWrappers, startAgent } from './agent.ts'
 export type { PracticeReport, PracticeSetup } from './features/practice/process.ts'
 export { isOpenedByAnotherUser } from './http/foreign-connection.ts'

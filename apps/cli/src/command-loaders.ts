@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 
 export type CommandFactory = (program: Command) => Command | Command[]
-/** A key lists the names and aliases of its commands, separated by spaces. */
+/** A key lists the names of its commands, separated by spaces. */
 type CommandLoaders = Readonly<Record<string, () => Promise<CommandFactory>>>
 
 /** The commands under each heading of `askee help --all`. */
@@ -44,7 +44,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, CommandLoaders>> = {
     run: async () => (await import('./commands/jobs/run.ts')).runProgramCommand,
     runtime: async () => (await import('./commands/programs/runtime.ts')).createRuntimeCommand,
     submit: async () => (await import('./commands/jobs/submit.ts')).createSubmitCommand,
-    'jobs campaigns': async () => (await import('./commands/jobs/campaigns.ts')).createCampaignsCommand,
+    jobs: async () => (await import('./commands/jobs/campaigns.ts')).createCampaignsCommand,
     results: async () => (await import('./commands/jobs/results.ts')).createResultsCommand,
     record: async () => (await import('./commands/jobs/record.ts')).createRecordCommand,
     verify: async () => (await import('./commands/jobs/verify.ts')).createVerifyCommand,
@@ -75,7 +75,7 @@ export const HIDDEN_COMMANDS: CommandLoaders = {
   'compare-values': async () => (await import('./commands/programs/runtime.ts')).createCompareValuesCommand,
 }
 
-/** Imports the command with this name or alias, if there is one. */
+/** Imports the command with this name, if there is one. */
 export function loadCommand(name: string): Promise<CommandFactory> | undefined {
   const all = [...Object.values(COMMAND_GROUPS), HIDDEN_COMMANDS].flatMap((group) => Object.entries(group))
   return all.find(([names]) => names.split(' ').includes(name))?.[1]()

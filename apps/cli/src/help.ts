@@ -75,7 +75,7 @@ function depthOf({ parent }: Command): number {
 }
 
 function findCommand(outer: Command, word: string): Command | undefined {
-  return outer.commands.find((command) => [command.name(), ...command.aliases()].includes(word))
+  return outer.commands.find((command) => command.name() === word)
 }
 
 /**

@@ -29,7 +29,7 @@ it('CLI-1 the list of suggested commands matches the command tree', () => {
   expect(readFileSync(COMMAND_LIST, 'utf8'), remedy).toBe(renderCommandList())
 })
 
-it.each(['build make', 'cc -O2', 'c++ a.cpp', 'f77.', 'fc', 'campaigns', 'keys root create', '--help'])(
+it.each(['build make', 'cc -O2', 'c++ a.cpp', 'f77.', 'fc', 'jobs', 'keys root create', '--help'])(
   'CLI-1 the suggestion askee %s gets the prefix npx',
   (command) => expect(withNpxPrefix(`use askee ${command}`, 'askee')).toBe(`use npx askee ${command}`),
 )

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { loadProgram } from '../src/load-program.ts'
 import { createProgram } from '../src/program.ts'
 
-const namesOf = (command: Command): string[] => [command.name(), ...command.aliases()]
+const nameOf = (command: Command): string => command.name()
 
 function describeTree(command: Command | undefined): unknown {
   return (
@@ -14,16 +14,10 @@ function describeTree(command: Command | undefined): unknown {
 it('loads each command without the others, and with the options that it has among them', async () => {
   const commands = createProgram().commands.filter((one) => !['completion', 'help'].includes(one.name()))
   for (const command of commands) {
-    for (const name of namesOf(command)) {
-      const loaded = (await loadProgram(name)).commands
-      expect(describeTree(loaded.find((one) => namesOf(one).includes(name))), name).toEqual(
-        describeTree(command),
-      )
-      expect(
-        loaded.map((one) => one.name()),
-        name,
-      ).not.toContain(name === 'run' ? 'status' : 'run')
-    }
+    const name = command.name()
+    const loaded = (await loadProgram(name)).commands
+    expect(describeTree(loaded.find((one) => one.name() === name)), name).toEqual(describeTree(command))
+    expect(loaded.map(nameOf), name).not.toContain(name === 'run' ? 'status' : 'run')
   }
 })
 
@@ -32,5 +26,5 @@ it('loads no command for the version', async () => {
 })
 
 it.each(['help', 'completion', 'stauts', '--help', undefined])('loads every command for %s', async (name) => {
-  expect((await loadProgram(name)).commands.map(namesOf)).toEqual(createProgram().commands.map(namesOf))
+  expect((await loadProgram(name)).commands.map(nameOf)).toEqual(createProgram().commands.map(nameOf))
 })

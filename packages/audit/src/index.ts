@@ -3,7 +3,6 @@
  * encrypted with its subject's key, so it can be erased without changing the tree.
  */
 
-export * from '../compat/index.ts'
 export {
   type Checkpoint,
   type Cosignature,

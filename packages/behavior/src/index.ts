@@ -5,6 +5,5 @@
  * the events of partners and on the telemetry of web sites.
  */
 
-export * from '../compat/index.ts'
 export * from './markers/markers.ts'
 export type { RiskTier } from './monitor/records.ts'

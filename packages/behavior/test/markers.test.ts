@@ -52,11 +52,11 @@ describe('impostor detection by markers', () => {
       const header = { kind: FRAME_KINDS.request, seq, ts: time.now() + seq, checkpoint: seq % 2 === 0 }
       const traits = { paranoia: 0, patience: (seq % 5) / 4, formality: seq % 2 }
       const write = (session: typeof content): Uint8Array =>
-        encodeMessageSections({ content: session, mode, told: utf8('told') }, header.ts, style, traits)
+        encodeMessageSections({ content: session, mode, control: utf8('control') }, header.ts, style, traits)
       const read = decodeMessageSections(write(content), header)
       const long = { ...content, typ: 'a'.repeat(256) }
       expect(() => decodeMessageSections(write(long), header)).toThrow()
-      expect(read).toEqual({ content, mode, control: utf8('told'), told: utf8('told'), style })
+      expect(read).toEqual({ content, mode, control: utf8('control'), style })
     }
   })
 

@@ -1,6 +1,5 @@
 /** The exports that also load in a browser: routes, schemas, and the client over `fetch`. */
 
-export * from '../compat/index.ts'
 export * from './api/alarms.ts'
 export * from './api/audit.ts'
 export * from './api/behavior.ts'

@@ -31,7 +31,7 @@ export {
   type StateRecord,
   serializeStateRecords,
 } from '@askee/requester/coordinator/records'
-export { DEFAULT_REFEREE_SHARE } from '@askee/requester/coordinator/referee'
+export { DEFAULT_REFEREE_SHARE } from '@askee/requester/coordinator/referee-budget'
 export type {
   CoordinatorConfig,
   CoordinatorState,
@@ -49,4 +49,3 @@ export { resolveWorkerInit } from '@askee/worker/init'
 export { transitionWorker as stepWorker } from '@askee/worker/machine'
 export { calculateSlotLimits, countSlots } from '@askee/worker/slot-count'
 export { initialWorkerState, type WorkerLease, type WorkerState } from '@askee/worker/state'
-export * from '../compat/machines.ts'

@@ -120,7 +120,7 @@ describe('a worker with a slow block download', () => {
     await assign(volunteer, other, { module: QUICK, tasks: 1, input: SLOW })
     const { tokens } = volunteer.registry.revoke(other.consent, 'a test')
     // The released name of `untilStopped`.
-    await volunteer.worker.quiet(tokens)
+    await volunteer.worker.untilStopped(tokens)
     expect(states(volunteer, other.consent)).toEqual([])
     expect(states(volunteer, slow.consent)).toEqual(['fetching'])
   })

@@ -9,13 +9,8 @@ import { systemClock, systemRandom } from '@askee/core'
 import { benchmarkSize } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { openDatabase } from '@askee/store'
-import {
-  CONSENT_MIGRATIONS,
-  createRevocationStore,
-  createTokenVerifier,
-  deriveNarrowerToken,
-  grantConsent,
-} from '../src/index.ts'
+import { CONSENT_MIGRATIONS, createRevocationStore, createTokenVerifier, grantConsent } from '../src/index.ts'
+import { deriveNarrowerToken } from '../src/testing/index.ts'
 
 /** Verifications per second of CPU time, as medians of interleaved rounds. */
 export interface TokenVerificationRates {

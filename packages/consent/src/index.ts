@@ -3,7 +3,6 @@
  * life cycle and history, spreads revocations across the mesh, and provides the gate that all work must pass.
  */
 
-export * from '../compat/index.ts'
 export type { ConsentErrorCode } from './errors.ts'
 export * from './gate.ts'
 export { type ConsentChoices, diffTerms, intersectTerms, type TermDifference } from './intersect.ts'
@@ -37,7 +36,7 @@ export {
   type TaskKind,
 } from './terms.ts'
 export type { ConsentClaims } from './token/claims.ts'
-export { type ConsentGrant, deriveNarrowerToken, grantConsent, type SignedConsent } from './token/grant.ts'
+export { type ConsentGrant, grantConsent, type SignedConsent } from './token/grant.ts'
 export { assertConsentCoversWork } from './token/scope.ts'
 export {
   type ExpectedTokenParties,

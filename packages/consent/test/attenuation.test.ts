@@ -1,13 +1,8 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import {
-  type ConsentTerms,
-  deriveNarrowerToken,
-  diffTerms,
-  intersectTerms,
-  verifyConsent,
-} from '../src/index.ts'
+import { type ConsentTerms, diffTerms, intersectTerms, verifyConsent } from '../src/index.ts'
 import { verifyCertificate } from '../src/revocation/certificate.ts'
+import { deriveNarrowerToken } from '../src/testing/index.ts'
 import { type ConsentClaims, claimsToPayload, termsFromClaims } from '../src/token/claims.ts'
 import { renewConsent } from '../src/token/grant.ts'
 import { encodePermissions } from '../src/token/terms-payload.ts'

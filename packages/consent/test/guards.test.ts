@@ -2,7 +2,6 @@
 import { silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { expect, it, vi } from 'vitest'
-import { allowsReliabilityReports } from '../compat/machine.ts'
 import { transitionConsent } from '../src/life/machine.ts'
 import { RevocationRebroadcaster } from '../src/revocation/rebroadcaster.ts'
 import { grantForTest, TEST_TERMS as terms, testRegistry } from '../src/testing/index.ts'
@@ -17,12 +16,6 @@ it('CON-3 a token cannot be granted for longer than the reviewed terms say', () 
     )
   expect(grant(terms.lifetime).state.phase).toBe('granted')
   expect(grant(terms.lifetime + 1).effects).toMatchObject([{ type: 'reject', code: 'consent/limits' }])
-})
-
-it('CON-5 a revoked consent allows no reports on reliability', () => {
-  const given = { terms, textDigest: 'text', untold: 'other', manifest: 'm', tokens: ['t'], expires: 1 }
-  expect(allowsReliabilityReports({ phase: 'granted', given })).toBe(true)
-  expect(allowsReliabilityReports({ phase: 'revoked', given, at: 0 })).toBe(false)
 })
 
 it('CON-5 a revocation whose gossip stalls and fails is repeated in the next round, and no sooner', async () => {

@@ -162,8 +162,7 @@ describe('a consent database restored from a backup', () => {
       }
       if (where === 'a page') database.pragma('max_page_count = 100000')
       else database.exec('DROP TRIGGER full')
-      // Uses the deprecated name.
-      const suspended = registry.putBack(reason).map(({ id }) => id)
+      const suspended = registry.suspendAfterRestore(reason).map(({ id }) => id)
       expect(suspended.sort()).toEqual([...ids].sort())
       expect(registry.suspendAfterRestore(reason)).toEqual([])
       await registry.history.settled()

@@ -8,7 +8,6 @@ import {
   CONSENT_MIGRATIONS,
   createRevocationStore,
   createTokenVerifier,
-  deriveNarrowerToken,
   inspectToken,
   type RevocationStore,
 } from '../src/index.ts'
@@ -16,6 +15,7 @@ import { signCertificate, verifyCertificate } from '../src/revocation/certificat
 import { checkTokenStatus } from '../src/revocation/freshness.ts'
 import { signStatusList, verifyStatusList } from '../src/revocation/status-list.ts'
 import { createConsentTopicRules, REVOCATION_TOPIC } from '../src/revocation/topic.ts'
+import { deriveNarrowerToken } from '../src/testing/index.ts'
 import { signJws } from '../src/token/jws.ts'
 import {
   expectedParties,

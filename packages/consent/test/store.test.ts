@@ -4,14 +4,9 @@ import { createIdentity, type Identity } from '@askee/keys'
 import { type Database, openDatabase } from '@askee/store'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import {
-  CONSENT_MIGRATIONS,
-  createRevocationStore,
-  deriveNarrowerToken,
-  inspectToken,
-  type RevokedToken,
-} from '../src/index.ts'
+import { CONSENT_MIGRATIONS, createRevocationStore, inspectToken, type RevokedToken } from '../src/index.ts'
 import { signCertificate } from '../src/revocation/certificate.ts'
+import { deriveNarrowerToken } from '../src/testing/index.ts'
 import { grantConsent, type SignedConsent } from '../src/token/grant.ts'
 import {
   expectedParties,

@@ -1,6 +1,5 @@
 /** The browser entry point: everything in this package except the Node adapters. */
 
-export * from '../compat/index.ts'
 export * from './bytes.ts'
 export * from './codec.ts'
 export * from './cooperative-yield.ts'

@@ -1,4 +1,3 @@
-export * from '../compat/index.ts'
 export * from './cloned-data.ts'
 export * from './context.ts'
 export * from './damage-report.ts'

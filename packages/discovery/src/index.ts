@@ -4,7 +4,6 @@
  * QR codes.
  */
 
-export * from '../compat/index.ts'
 export { type AddressScope, getHost, getPeerId, isForOwnNetwork, listRelayHosts } from './addresses.ts'
 export { createDomainDiscovery, type DomainDiscovery } from './domains/domains.ts'
 export type { DomainDiscoveryResult } from './domains/findings.ts'

@@ -4,7 +4,6 @@
  * The folder `lasting` has the fragments that stay on disk for weeks.
  */
 
-export * from '../compat/index.ts'
 export { fragmentDhtKey, verifyFragment } from './document.ts'
 export { type FragmentErrorCode, MAX_STORED_FRAGMENT_BYTES } from './fragment-store.ts'
 export { createFragmentHolder, type FragmentHolder, type FragmentHolderComponents } from './holder.ts'

@@ -3,7 +3,6 @@
  * the tasks, so that a busy agent cannot delay the freeze. That process runs only while there are tasks.
  */
 
-export * from '../compat/index.ts'
 export { detectProcessControlSupport, openProcess } from './control/open-process.ts'
 export type { ProcessControl, ProcessSample } from './control/process-control.ts'
 export { createFreezer, type Freezer, type FreezerComponents, type FreezerInit } from './freezer.ts'

@@ -3,7 +3,6 @@
  * rules. It returns which tasks may run, the machine's overall state, and the reasons for that state.
  */
 
-export * from '../compat/index.ts'
 export * from './back-off.ts'
 export {
   evaluateRules,

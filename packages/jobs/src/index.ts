@@ -83,7 +83,6 @@ export {
   loadTaskNames,
   type ResultPart,
   type ResultSource,
-  readOutcome,
   withOutcome,
 } from './results/fetch.ts'
 export { describeFailure, ignoreAcceptedExitCode } from './results/outputs.ts'

@@ -3,7 +3,6 @@
  * only signature verifier. Certificates are in `@askee/keys/authority`.
  */
 
-export * from '../compat/index.ts'
 export * from './device-key/index.ts'
 export * from './hierarchy/index.ts'
 export { createIdentity, type Identity, identityFromSeed } from './identity.ts'

@@ -10,7 +10,7 @@ import {
   openPkcs11DeviceKey,
   openSoftwareDeviceKey,
 } from '../src/index.ts'
-import { defineDeviceKeyTests } from '../src/testing/index.ts'
+import { defineDeviceKeyTests } from './device-key-acceptance.ts'
 import { secretServiceSkipReason, startSecretService } from './support/secret-service.ts'
 import { createSoftHsmToken, PIN, softHsmAvailability, TOKEN_LABEL } from './support/soft-hsm.ts'
 

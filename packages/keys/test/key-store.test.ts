@@ -23,7 +23,6 @@ import {
   openKeyStore,
   openSoftwareDeviceKey,
   restoreKeys,
-  rewrapKeyStore,
 } from '../src/index.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-key-store-'))
@@ -242,23 +241,6 @@ describe('identities in the key store', () => {
     writeFileSync(raw, new Uint8Array(31))
     expect(await codeOf(store.adopt('node', raw))).toBe('keys/identity-file')
     expect((await store.identity('node')).id).toBe(identity.id)
-  })
-
-  it('KEY-2 rewraps all secrets with a new device key, even after an interruption', async () => {
-    const [at, next] = [await home(), await home()]
-    const store = await at.open()
-    for (const name of ['a', 'b', 'c']) await store.replace(name, utf8(`secret ${name}`))
-    // Simulate an interruption: one secret is already wrapped by the new key.
-    await (await openKeyStore({ directory: at.directory, deviceKey: next.deviceKey, random })).replace(
-      'b',
-      utf8('secret b'),
-    )
-    const init = { directory: at.directory, from: at.deviceKey, to: next.deviceKey, random }
-    expect(await rewrapKeyStore(init)).toBe(2)
-    expect(await rewrapKeyStore(init)).toBe(0)
-    const moved = await openKeyStore({ directory: at.directory, deviceKey: next.deviceKey, random })
-    for (const name of ['a', 'b', 'c']) expect(await moved.read(name)).toEqual(utf8(`secret ${name}`))
-    expect(await codeOf(store.read('a'))).toBe('keys/wrong-key')
   })
 })
 

@@ -4,7 +4,6 @@
  */
 
 export { httpGet } from '#platform'
-export * from '../compat/index.ts'
 export { BlockFetcher } from './blocks/fetching.ts'
 export { BlockServer, type BlockServerInit } from './blocks/serving.ts'
 export { subscriberOf } from './connections/inbound-gate.ts'
@@ -33,4 +32,4 @@ export {
   mayBePrivate,
 } from './special-addresses.ts'
 export { connectTcpWithFallback, connectTls } from './transports/connect.ts'
-export { applyProxyToFetch, proxyFromEnvironment } from './transports/proxy-settings.ts'
+export { proxyFromEnvironment } from './transports/proxy-settings.ts'

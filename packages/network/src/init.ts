@@ -105,10 +105,8 @@ export interface Libp2pMeshInit {
   readonly upnp?: OnOffSetting
   /** Reachability probing by AutoNAT. Default: on in public networks, off in local ones. */
   readonly autonat?: OnOffSetting
-  /** A `client` answers no DHT queries. `automatic` is a former name of the default, `server`. */
-  readonly dht?: 'automatic' | 'server' | 'client'
-  /** @deprecated Ignored. No address is exempt from the limits, which suit many nodes on one host. */
-  readonly allowInbound?: readonly string[]
+  /** A `client` answers no DHT queries. Default: `server`. */
+  readonly dht?: 'server' | 'client'
   /** Maximum number of connections. Default: as many as the machine's memory and file descriptors allow. */
   readonly maxConnections?: number | undefined
   /** Whether a peer works for this node, or this node for it. Such a peer is never disconnected for an unknown one. */

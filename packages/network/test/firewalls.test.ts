@@ -1,4 +1,3 @@
-import { execFile } from 'node:child_process'
 import dns from 'node:dns'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
@@ -9,7 +8,6 @@ import {
   type LookupFunction,
   type Server,
 } from 'node:net'
-import { promisify } from 'node:util'
 import type { ProtocolName } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { type Libp2pMesh, type Libp2pMeshInit, mayBePrivate, proxyFromEnvironment } from '@askee/network'
@@ -246,17 +244,6 @@ describe('an HTTP proxy', () => {
     expect(others.filter((host) => isProxied(host))).toEqual(others)
     expect(isProxied('port.example', 8443)).toBe(false)
     expect(usesProxy({ url: 'proxy', noProxy: '*' }, 'relay.example', 443)).toBe(false)
-  })
-
-  it('NET-1 carries the https requests of fetch', async () => {
-    const proxy = await startProxy(403)
-    const target = proxy.at.replace('127.0.0.1', '127.0.0.2')
-    const script = `import { applyProxyToFetch } from '@askee/network'
-      applyProxyToFetch()
-      await fetch('https://${target}/').catch(() => {})`
-    const options = { cwd: import.meta.dirname, env: { HTTPS_PROXY: proxy.at } }
-    await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script], options)
-    expect(proxy.requests).toMatchObject([{ target }])
   })
 
   it('NET-1 is configured by upper-case or lower-case environment variables', () => {

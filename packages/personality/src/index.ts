@@ -1,6 +1,5 @@
 /** An agent's personality and relationships, and their recovery after a machine is lost. */
 
-export * from '../compat/index.ts'
 export * from './announcement.ts'
 export * from './announcer.ts'
 export {

@@ -65,8 +65,6 @@ export interface RelationshipStore extends Startable {
   use(): CacheStats
   /** Registers a listener for interactions with partners whose personality is unknown. */
   onUnknownPersonality(listener: (partner: NodeId) => void): () => void
-  /** @deprecated Use `onUnknownPersonality`. */
-  readonly onStranger: RelationshipStore['onUnknownPersonality']
   /** Registers a listener that is called before a relationship moves to another node. If it throws, the move is not made. */
   onMove(listener: MoveListener): () => void
 }
@@ -166,7 +164,6 @@ export function createRelationshipStore(components: RelationshipStoreComponents)
       throw new AskeeError('personality/ambiguous-partner', `${id} matches several partners: ${partners}`)
     },
     onUnknownPersonality: listeners.add,
-    onStranger: listeners.add,
     onMove(listener) {
       moveListeners.add(listener)
       return () => moveListeners.delete(listener)

@@ -1,6 +1,5 @@
 /** This machine's hardware, and signals about the activity of its user and of other programs. */
 
-export * from '../compat/index.ts'
 export { type HardwareDescription, readHardware, readHardwareSummary } from './hardware.ts'
 export { readCpuTicks } from './linux/load.ts'
 export { readCgroupFileCache, readMemoryPressure } from './linux/pressure.ts'

@@ -4,7 +4,6 @@
  * separate process.
  */
 
-export * from '../compat/index.ts'
 export { MAX_PROOF_DOCUMENT_BYTES, readProofClaim } from './document.ts'
 export { FACTORS_PROOF_FEATURE } from './key.ts'
 export { createProver, PROVING_MEMORY_BYTES, type Prover } from './prover.ts'

@@ -4,7 +4,6 @@
  * several targets. `acquireLease` makes one of several machines the primary.
  */
 
-export * from '../compat/index.ts'
 export {
   type BackupHost,
   type BackupHostErrorCode,

@@ -1,6 +1,5 @@
 /** Ranks nodes as candidates for running tasks and for relaying traffic. Other packages decide which nodes are eligible. */
 
-export * from '../compat/index.ts'
 export { chooseDisjointPaths, type PathCandidate } from './paths.ts'
 export { addStrategyReward, nextStrategy, type StrategyStats } from './policy.ts'
 export {

@@ -5,7 +5,6 @@
  * and checkpoints that they share.
  */
 
-export * from '../compat/index.ts'
 export { encodeTaskCheckpoint, extractCheckpointOutput, extractCheckpointState } from './checkpoint.ts'
 export { type ChooseExecutorInit, chooseExecutor, type ExecutorPolicy } from './choose.ts'
 export * from './executor.ts'

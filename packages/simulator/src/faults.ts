@@ -1,2 +1,1 @@
-export * from '../compat/faults.ts'
 export * from './shared/fault-kinds.ts'

@@ -8,7 +8,6 @@
 
 export { closeWhenSynced, commitInBackground, syncCommits, whenSynced } from '#background-commits'
 export { openDatabase, pinCommits } from '#database'
-export * from '../compat/index.ts'
 export { appendOnlyTriggersSql, listPurges, type PurgeLogEntry, purgeRows } from './append-only.ts'
 export { BlockIndex } from './blocks/block-index.ts'
 export { type BlockStoreInit, createBlockStore, type ReservableBlockStore } from './blocks/block-store.ts'

@@ -56,15 +56,6 @@ export async function runCompiler(
   }
 }
 
-/** @deprecated Use {@link runCompiler}. */
-export function runCompilerCommand(
-  args: readonly string[],
-  driverIsCxx: boolean,
-  report: ToolchainOutput,
-): Promise<number> {
-  return runCompiler(driverIsCxx ? 'c++' : 'cc', args, report)
-}
-
 async function compileOnly(compilation: Compilation, { inputs, output }: CompilerCommandLine): Promise<void> {
   const { args, flags } = compilation
   const sources = inputs.filter((input) => typeof input !== 'string')

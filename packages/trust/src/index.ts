@@ -3,10 +3,8 @@
  * zones. The trust store persists this node's own observations.
  */
 
-export * from '../compat/index.ts'
-export { computeAnomalyScores, type ObserverReportMatrix, observersPerNode } from './anomaly-detection.ts'
 export type { CampaignTrustStore, TrustStore } from './api.ts'
-export { lowerMedianInPlace, MEDIAN_GROUP_SIZE, robustMedian } from './committees.ts'
+export { lowerMedianInPlace } from './committees.ts'
 export {
   createEmptyEvidence,
   decayEvidence,

@@ -4,7 +4,6 @@
  */
 
 export { compareVersions } from '@askee/core'
-export * from '../compat/index.ts'
 export type { UpdateErrorCode } from './errors.ts'
 export {
   openReleaseClient,

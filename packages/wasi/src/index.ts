@@ -4,7 +4,6 @@
  * Nodes then run the program like any other task, so every engine gives the same result and uses the same fuel.
  */
 
-export * from '../compat/index.ts'
 export { computeImageLayout, type ImageFile, type ImageLayout } from './image.ts'
 export { encodeProgramInput, encodeProgramInputParts, type ProgramFile, type ProgramInput } from './input.ts'
 export { decodeProgramOutput, isProgramOutput, type ProgramOutput } from './output.ts'

@@ -1,6 +1,3 @@
-/** The results of this version never change: see "Changing the pass" in docs/reference/determinism.md. */
-export const INSTRUMENTATION_PASS_VERSION = 1
-
 /** Increment this whenever the bytes that `instrument` produces change, so that cached instrumented modules are not reused. */
 export const INSTRUMENTATION_CACHE_VERSION = 4
 

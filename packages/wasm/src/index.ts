@@ -4,9 +4,7 @@
  */
 
 export { instrumentInThread } from '#thread'
-export * from '../compat/index.ts'
 export * from './constants.ts'
-export { type ResultDigestFields, resultDigest } from './digest.ts'
 export { WASM_ERROR_CODES, type WasmError, type WasmErrorCode, type WasmErrorDetails } from './errors.ts'
 export { ADMISSION_LIMITS } from './limits.ts'
 export { type LinkPlan, linkLibrary } from './link/link.ts'

@@ -78,8 +78,6 @@ export interface Worker extends Startable {
   transferredBytes(): number
   /** Resolves when every process started under these consents has exited. */
   untilStopped(consents: readonly string[]): Promise<void>
-  /** @deprecated Use `untilStopped`. */
-  quiet(consents: readonly string[]): Promise<void>
 }
 
 export type CompletedTask = Pick<WorkerStatus['leases'][number], 'requester' | 'campaign' | 'purpose'>

@@ -53,8 +53,6 @@ export const NEXT_ASSIGNMENT_WAIT: Milliseconds = 5000
 export const MIN_CPU_TIME_TO_STORE: Milliseconds = 1000
 /** Interval between checks of a running task's CPU time. */
 export const TASK_POLL_PERIOD: Milliseconds = 1000
-/** @deprecated Unused: short tasks never get a module with checkpoints. */
-export const MAX_PROVISIONAL_TIME: Milliseconds = 300_000
 /** How long instrumented modules stay in memory after the last task. Preparing one again takes up to some seconds. */
 export const MODULE_LINGER: Milliseconds = 5 * MINUTE
 /** Maximum interval between progress reports. The interval grows with the task's running time. */

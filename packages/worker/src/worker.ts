@@ -390,10 +390,6 @@ class VolunteerWorker implements Worker {
     return this.#context.bandwidth.transferred
   }
 
-  quiet(consents: readonly string[]): Promise<void> {
-    return this.untilStopped(consents)
-  }
-
   async untilStopped(consents: readonly string[]): Promise<void> {
     await Promise.all([this.#context.runs.settled(consents), this.#context.prefetcher.idle(consents)])
   }

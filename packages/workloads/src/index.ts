@@ -20,7 +20,6 @@ import { primesWorkload, twinPrimesWorkload } from './scientific/primes.ts'
 import { softmaxRegression } from './training/softmax-regression.ts'
 import { MODULE_MEMORY_BYTES, type Workload } from './workload.ts'
 
-export * from '../compat/index.ts'
 export { loadModule } from './load-module.ts'
 export {
   runWorkloadPlan,

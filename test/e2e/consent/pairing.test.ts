@@ -24,7 +24,7 @@ it('DSK-9 a start removes what a practice left, but not a user’s folder named 
 })
 
 it('CLI-3 a pipe gets the released line for an empty list of jobs', async () => {
-  const { stdout } = await askee(['campaigns', '--data', join(mesh.directory, 'attic')])
+  const { stdout } = await askee(['jobs', '--data', join(mesh.directory, 'attic')])
   expect(stdout.trim()).toBe('no campaigns yet')
 })
 

@@ -32,7 +32,6 @@ async function node(bootstrap: readonly string[] = [], init: Partial<Libp2pMeshI
     {
       network: 'local',
       listen: ['/ip4/127.0.0.1/tcp/0'],
-      allowInbound: ['/ip4/127.0.0.1'],
       mdns: 'off',
       bootstrap: [...bootstrap],
       topics: TOPICS,

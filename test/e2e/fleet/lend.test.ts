@@ -57,7 +57,7 @@ describe('a borrowed node and the TypeScript API', { timeout: TIMEOUT }, () => {
     for await (const event of run(['a', 'c'])) {
       if (event.type !== 'progress' || event.stalled === undefined) continue
       expect(event).toEqual({ type: 'progress', done: 0, total: 2, stalled: 'no-volunteers' })
-      expect((await askee(['campaigns', 'waiting', '--data', at('researcher')])).stdout).toBe('2\n')
+      expect((await askee(['jobs', 'waiting', '--data', at('researcher')])).stdout).toBe('2\n')
       break
     }
     expect(await newestState()).toBe('cancelled')

@@ -66,7 +66,7 @@ it('CMP-18 every reader separates the succeeded from the failed tasks of a job t
   await run('mixed', 'a,f1')
   await run('mixed', 'a,f1,c,t1')
   const { stdout } = await command(
-    'campaigns',
+    'jobs',
     '--state',
     'failed',
     '--owner',
@@ -179,12 +179,12 @@ it('CMP-18 the table and the summary call a task failed that exceeded its time l
 
 it('OPS-4 a changed command keeps the results of a deleted job, and does not list them as its own', async () => {
   await run('only', 'a,c')
-  await command('campaigns', 'delete', 'only')
+  await command('jobs', 'delete', 'only')
   await runAskeeAndInterrupt(
     runArgs('only', 'a,c', '--purpose', 'no volunteer', '--env', 'A=1'),
     'Still waiting',
   )
-  await command('campaigns', 'cancel', 'only')
+  await command('jobs', 'cancel', 'only')
   const folder = readdirSync(at('only')).find((name) => name.startsWith('.askee-replaced-'))
   expect(read(`only/${folder}/w=a.out`)).toBe('a')
   expect(read('only/results.csv')).toContain('a,no result')
@@ -196,10 +196,10 @@ it('OPS-4 results that a changed command removed from the folder are not deleted
     runArgs('typo', 'a,c', '--purpose', 'no volunteer', '--env', 'A=1'),
     'Still waiting',
   )
-  await command('campaigns', 'cancel', 'typo')
-  expect((await command('campaigns', 'delete', 'typo')).stderr).toMatch(/not fetched.*--replaced/)
+  await command('jobs', 'cancel', 'typo')
+  expect((await command('jobs', 'delete', 'typo')).stderr).toMatch(/not fetched.*--replaced/)
   await run('typo', 'a,c', '--env', 'A=2')
-  expect((await command('campaigns', 'delete', 'typo')).stdout).toContain('deleted 1 job')
+  expect((await command('jobs', 'delete', 'typo')).stdout).toContain('deleted 1 job')
 })
 
 it('CMP-18 a job stops after --max-failures, also with --local', async () => {
@@ -214,11 +214,11 @@ it('CMP-18 a job stops after --max-failures, also with --local', async () => {
 it('CMP-18 a corrected command replaces held work and stays held, and a copy of the folder is another job', async () => {
   const idle = ['--purpose', 'no volunteer']
   await runAskeeAndInterrupt(runArgs('held', 'a,c', ...idle), 'f = 0\n')
-  expect((await command('campaigns', 'list', 'held')).stdout).toContain('no volunteers')
-  await command('campaigns', 'hold', 'held')
+  expect((await command('jobs', 'list', 'held')).stdout).toContain('no volunteers')
+  await command('jobs', 'hold', 'held')
   cpSync(at('held'), at('copy'), { recursive: true })
   await runAskeeAndInterrupt(runArgs('copy', 'a,c', ...idle, '--env', 'A=1'), 'Still waiting')
-  await command('campaigns', 'priority', 'held', 'copy', '-4')
+  await command('jobs', 'priority', 'held', 'copy', '-4')
   expect(
     (await runAskeeAndInterrupt(runArgs('held', 'a,c', ...idle, '--env', 'A=2'), 'is held')).stderr,
   ).toContain('cancelled job')
@@ -226,8 +226,8 @@ it('CMP-18 a corrected command replaces held work and stays held, and a copy of 
   expect((await runAskeeAndInterrupt(runArgs('held', 'd', ...idle), 'is held')).stderr).toContain(
     'tasks of an earlier command',
   )
-  expect((await command('campaigns', 'delete', 'held', '--force')).code).toBe(1)
-  await command('campaigns', 'cancel', 'held', 'copy')
+  expect((await command('jobs', 'delete', 'held', '--force')).code).toBe(1)
+  await command('jobs', 'cancel', 'held', 'copy')
   expect((await server.client.status()).campaigns.running).toEqual([])
 })
 
@@ -263,12 +263,12 @@ it('OPS-4 a job waits at the storage limit until fetched results are deleted', a
   await waitForCondition('the first job', async () => (await jobOf('unfetched'))?.state === 'finished')
   const waiting = run('next', 'b5,b6,b7')
   await waitForCondition('the limit', async () => (await jobOf('next'))?.stalled === 'storage-limit')
-  expect((await command('campaigns')).stderr).toContain('--storage-gb')
-  expect((await command('campaigns', 'delete', '--older-than', '1h')).stdout).toContain('deleted 0 jobs')
-  expect((await command('campaigns', 'delete', '--older-than', '0s')).stderr).toContain('were not fetched')
+  expect((await command('jobs')).stderr).toContain('--storage-gb')
+  expect((await command('jobs', 'delete', '--older-than', '1h')).stdout).toContain('deleted 0 jobs')
+  expect((await command('jobs', 'delete', '--older-than', '0s')).stderr).toContain('were not fetched')
   expect((await server.client.status()).storage.bytes).toSatisfy((bytes) => bytes > 4e6 && bytes < 6e6)
   await command('results', 'unfetched', '--output-dir', at('unfetched'))
-  expect((await command('campaigns', 'delete', 'unfetched')).stdout).toContain('deleted 1 job')
+  expect((await command('jobs', 'delete', 'unfetched')).stdout).toContain('deleted 1 job')
   expect((await waiting).code).toBe(0)
   expect((await run('unfetched', 'b1,b2,b3,b4')).stderr).toContain('4 of 4 tasks were sent before')
 })
@@ -294,7 +294,7 @@ it('OPS-4 a job waits on a full disk, and continues when there is space', async 
 it('CMP-18 a job that is too large for one campaign is held, cancelled and deleted as one', async () => {
   const large = await mesh.host('large', [], { executor: 'portable' })
   const data = ['--data', at('large')]
-  const campaigns = (...args: string[]) => runAskeeInReusedProcess(['campaigns', ...args, ...data])
+  const campaigns = (...args: string[]) => runAskeeInReusedProcess(['jobs', ...args, ...data])
   // A campaign limits both the size of its inputs and their number.
   const [tasks, padding] = chooseCaseCount([2300, ['x'.repeat(15_000)]], [100_002, []])
   const args = [...runArgs('split', `1..${tasks}`, '--priority', '3', ...data), ...padding]

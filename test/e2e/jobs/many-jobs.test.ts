@@ -79,13 +79,13 @@ it.skipIf(process.platform !== 'linux')(
         await server.kill()
         server = await start()
       }
-      await runAskeeInReusedProcess(['campaigns', 'cancel', `job-${first}`, ...data])
+      await runAskeeInReusedProcess(['jobs', 'cancel', `job-${first}`, ...data])
       const ended = await Promise.all(runs)
       expect(
         ended.map(({ code }) => code),
         ended.map(({ stderr }) => stderr).join(''),
       ).toEqual([1, 1, 1, 0, 0])
-      if (old.length > 0) await runAskeeInReusedProcess(['campaigns', 'delete', ...old, '--force', ...data])
+      if (old.length > 0) await runAskeeInReusedProcess(['jobs', 'delete', ...old, '--force', ...data])
       expect((await jobs()).map(({ state }) => state).sort()).toEqual([
         'cancelled',
         'failed',
@@ -100,7 +100,7 @@ it.skipIf(process.platform !== 'linux')(
       const agent = await start(name)
       const startMs = cpuMs(agent.pid, 'own')
       const before = cpuMs(process.pid, 'children')
-      const { code, stdout } = await askee(['campaigns', '--data', at(name)])
+      const { code, stdout } = await askee(['jobs', '--data', at(name)])
       const listMs = cpuMs(process.pid, 'children') - before
       expect([code, stdout.includes('job-')]).toEqual([0, name === 'server'])
       await agent.stop()

@@ -31,8 +31,8 @@ beforeAll(async () => {
   await submit('--name', 'urgent\u001b[2J', '--priority', '7')
   await submit()
   heldBeforeRestart = await submit('--name', 'later')
-  await command('campaigns', 'hold', heldBeforeRestart)
-  await command('campaigns', 'priority', heldBeforeRestart, '-3')
+  await command('jobs', 'hold', heldBeforeRestart)
+  await command('jobs', 'priority', heldBeforeRestart, '-3')
   await kill()
   requester = await mesh.host('requester', [], { executor: 'portable' })
 })
@@ -42,16 +42,16 @@ afterAll(async () => {
 })
 
 it('CMP-14 lists the queue with the names, priorities and holds from before kill -9', async () => {
-  const { stdout, stderr } = await command('campaigns')
+  const { stdout, stderr } = await command('jobs')
   expect(stdout.trim().split('\n').slice(2)).toEqual([
     expect.stringMatching(/ running .* 7 +echo\.wasm +urgent\\u\{1b\}/),
     expect.stringMatching(/ running .* 0 +echo\.wasm +tests$/),
     expect.stringMatching(/ held .* -3 +echo\.wasm +later$/),
   ])
   expect(stderr).toContain(`askee jobs release ${heldBeforeRestart} --data`)
-  expect((await command('campaigns', 'release', heldBeforeRestart)).stdout).toContain('is running')
-  expect((await command('campaigns', 'hold', 'ffffffff')).code).toBe(6)
-  expect((await command('campaigns', 'priority', heldBeforeRestart, '101')).code).toBe(2)
+  expect((await command('jobs', 'release', heldBeforeRestart)).stdout).toContain('is running')
+  expect((await command('jobs', 'hold', 'ffffffff')).code).toBe(6)
+  expect((await command('jobs', 'priority', heldBeforeRestart, '101')).code).toBe(2)
 })
 
 it('CLI-1 CMP-14 reports on Ctrl-C what becomes of a new and of a resumed campaign', async () => {
@@ -60,7 +60,7 @@ it('CLI-1 CMP-14 reports on Ctrl-C what becomes of a new and of a resumed campai
   const { code, stderr } = await runAskeeAndInterrupt(run, 'f = 1\n')
   const [, id = ''] = /Interrupted. Job (\w+) goes on.*askee jobs cancel \1/.exec(stderr) ?? []
   expect([code, id.length], stderr).toEqual([null, 12])
-  await command('campaigns', 'hold', id)
+  await command('jobs', 'hold', id)
   const resumed = await runAskeeAndInterrupt([...run, '--priority', '2'], 'is held')
   expect(resumed.stderr).toContain(`Job ${id} stays held`)
   expect(await requester.client.overview(id)).toMatchObject({ priority: 2, job: { outputDir } })

@@ -53,7 +53,7 @@ it('GOV-9 the commands of both sides show a result on its way', async () => {
   for (const name of ['why', 'status'])
     expect(await command('volunteer', name)).toMatch(new RegExp(`sending ${figures}`))
   const texts = [createProgressFormatter()(await requester.client.campaigns(), 0)]
-  for (const name of ['campaigns', 'volunteers', 'status']) texts.push(await command('requester', name))
+  for (const name of ['jobs', 'volunteers', 'status']) texts.push(await command('requester', name))
   for (const text of texts) expect(text).toMatch(new RegExp(`receiving ${figures}`))
   expect([...texts, await command('volunteer', 'why')].join()).not.toMatch(
     /No project that you allowed|no task|too few/,

@@ -1,6 +1,6 @@
 import { digestOf } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
-import { instrument, lowerModule, resultDigest } from '@askee/wasm'
+import { instrument, lowerModule } from '@askee/wasm'
 import { loadModule, runWorkloadPlan, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {
@@ -162,8 +162,9 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
         const { outcome } = await executor.execute({ module: bytes, input, limits })
         const ended = await outcome
         if (ended.kind !== 'completed') throw new Error(`expected a result, received ${ended.kind}`)
-        digests.push(resultDigest({ module: digestOf(module), input: digestOf(input), ...ended.result }))
-        outputs.push(ended.result.output)
+        const { output, trap, fuel } = ended.result
+        digests.push(`${digestOf(input)} ${digestOf(output)} ${trap} ${fuel}`)
+        outputs.push(output)
       }
       return outputs
     })

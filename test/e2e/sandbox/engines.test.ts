@@ -38,7 +38,7 @@ describe('askee submit', () => {
   })
 })
 
-describe('askee campaigns', () => {
+describe('askee jobs', () => {
   it('CLI-1 CMP-2 cancels a campaign by id prefix, and the cancellation survives kill -9', async () => {
     const { kill } = await mesh.start('requester', [], ['--executor', 'portable'])
     const at = ['--data', join(mesh.directory, 'requester')]
@@ -48,7 +48,7 @@ describe('askee campaigns', () => {
     }
     const { output } = await json('submit', modules.path('echo'), '--purpose', TEST_CONSENT_PURPOSE)
     const start = output.campaign.slice(0, 8)
-    const cancelled = await json('campaigns', 'cancel', start, '--reason', 'a wrong input')
+    const cancelled = await json('jobs', 'cancel', start, '--reason', 'a wrong input')
     expect(cancelled).toMatchObject({
       code: 0,
       output: { id: output.campaign, state: 'cancelled', cancelled: 'a wrong input' },
@@ -71,8 +71,8 @@ describe('askee campaigns', () => {
     const results = await runAskeeInReusedProcess(['results', start, ...at])
     expect(results.code).toBe(1)
     expect(results.stdout).toContain('cancelled: a wrong input')
-    expect((await askee(['campaigns', ...at])).stdout).toMatch(new RegExp(`^${start}.* cancelled `, 'm'))
-    expect((await json('campaigns', 'cancel', output.campaign)).code).toBe(0)
-    expect((await json('campaigns', 'cancel', 'ffff')).output.error.code).toBe('compute/unknown-campaign')
+    expect((await askee(['jobs', ...at])).stdout).toMatch(new RegExp(`^${start}.* cancelled `, 'm'))
+    expect((await json('jobs', 'cancel', output.campaign)).code).toBe(0)
+    expect((await json('jobs', 'cancel', 'ffff')).output.error.code).toBe('compute/unknown-campaign')
   })
 })

@@ -71,7 +71,7 @@ it('OPS-5 nodes that come and go leave one line, one place and little data', asy
       await Promise.all(Array.from({ length: CONCURRENT_NODES }, visitAll))
       expect((await client.volunteers()).matches).toBe(1)
       await client.cancelled(id, 'all nodes have been here')
-      expect(await askee(['campaigns', 'delete', id, '--force', '--data', dataDirectory])).toMatchObject({
+      expect(await askee(['jobs', 'delete', id, '--force', '--data', dataDirectory])).toMatchObject({
         code: 0,
       })
     }

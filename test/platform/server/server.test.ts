@@ -87,7 +87,7 @@ describe.skipIf(skipReason !== undefined)(`a project's server${skipReason ? ` ($
 
   it('OPS-3 ASKEE_HOST points campaigns, results and Python at the server', async () => {
     const remote = (command: string): Promise<string> => at.run('laptop', `ASKEE_HOST=${LOGIN} ${command}`)
-    const [{ id }] = JSON.parse(await remote('askee campaigns --json'))
+    const [{ id }] = JSON.parse(await remote('askee jobs --json'))
     expect(await remote(`askee results ${id}`)).toContain('12 of 12 tasks succeeded')
     at.write(
       'laptop/job.py',

@@ -71,8 +71,6 @@ export interface AgentInit {
   readonly simulator?: readonly string[]
   /** Path of the script that runs the practice project. Without it, the window cannot start one. */
   readonly practiceProgram?: string
-  /** @deprecated Ignored: the agent runs jobs itself. */
-  readonly runner?: readonly string[]
   /** The command line of `askee update`. Without it the agent does not check for updates. */
   readonly updater?: readonly string[]
   /** Path of the script that watches for user input. It must stay valid when an update replaces the running version. */

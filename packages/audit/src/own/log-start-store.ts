@@ -37,8 +37,6 @@ export interface LogStartStore {
    * @param log a name for which `knows` is true
    */
   startRecordFor(log: string): Uint8Array
-  /** @deprecated Use `startRecordFor`. */
-  readonly naming: LogStartStore['startRecordFor']
   /**
    * Starts a new log. Its start record is on disk before any peer learns of it.
    * @param former earlier logs to declare ended, in addition to those that this store started
@@ -99,7 +97,6 @@ export async function openLogStartStore(components: LogStartStoreComponents): Pr
     current,
     knows: (name) => name === '' || all.some((own) => own.log === name) || endedSize(name) !== undefined,
     startRecordFor,
-    naming: startRecordFor,
     begin,
   }
 }

@@ -38,12 +38,8 @@ export interface EvidenceStore {
   of(node: NodeId): StoredForkEvidence[]
   /** Evidence not yet recorded in the audit log, for example after a crash. Oldest first. */
   listUnlogged(): StoredForkEvidence[]
-  /** @deprecated Use `listUnlogged`. */
-  readonly untold: EvidenceStore['listUnlogged']
   /** Removes evidence from the list of items that still have to be recorded in the audit log. */
   markLogged(evidence: ForkEvidence): void
-  /** @deprecated Use `markLogged`. */
-  readonly markTold: EvidenceStore['markLogged']
   /** Registers a listener for new evidence. Returns a function that unsubscribes. */
   onNew(listener: (evidence: StoredForkEvidence) => void): () => void
 }
@@ -113,9 +109,7 @@ export function createEvidenceStore(
     list: (count = limit) => read('ORDER BY at DESC LIMIT ?', count),
     of: (node) => read('WHERE node = ? ORDER BY at DESC', node),
     listUnlogged,
-    untold: listUnlogged,
     markLogged,
-    markTold: markLogged,
     onNew: listeners.add,
   }
 }

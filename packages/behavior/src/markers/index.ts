@@ -1,4 +1,3 @@
 // The entry point `@askee/behavior/markers`: encodes and decodes the markers of single messages, to simulate impostors.
-export * from '../../compat/markers.ts'
 export { decodeMessageSections, encodeMessageSections, type MarkedMessage } from './sections.ts'
 export { type MarkerTraits, MESSAGE_SECTION_COUNT, type MessageStyle } from './style.ts'

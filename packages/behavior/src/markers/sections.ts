@@ -22,8 +22,6 @@ export interface MarkedMessage {
   readonly control?: Uint8Array
   /** The sender's restore proof for this partner. Default: none. */
   readonly restoreProof?: Uint8Array
-  /** @deprecated Use `control`. */
-  readonly told?: Uint8Array
 }
 
 /** The sections of a complete message, by number. */
@@ -40,7 +38,7 @@ const EMPTY = new Uint8Array(0)
 
 /** @param extraPadding returns the number of bytes to add to a message of a given length */
 export function encodeMessageSections(
-  { content, mode, told = EMPTY, control = told, restoreProof = EMPTY }: MarkedMessage,
+  { content, mode, control = EMPTY, restoreProof = EMPTY }: MarkedMessage,
   ts: Timestamp,
   style: MessageStyle,
   traits: MarkerTraits,
@@ -78,7 +76,7 @@ export function encodeMessageSections(
 export function decodeMessageSections(
   bytes: Uint8Array,
   header: FrameMetadata,
-): MarkedMessage & Required<Pick<MarkedMessage, 'control' | 'told'>> & { readonly style: MessageStyle } {
+): MarkedMessage & Required<Pick<MarkedMessage, 'control'>> & { readonly style: MessageStyle } {
   const order: number[] = []
   const sections: Uint8Array[] = []
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
@@ -106,7 +104,6 @@ export function decodeMessageSections(
     content: { typ: textOf(typ), checkpoint: header.checkpoint ? { document, leaves } : undefined, body },
     mode,
     control,
-    told: control,
     ...(hasProof && { restoreProof }),
     style: {
       order,

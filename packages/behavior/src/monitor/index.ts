@@ -3,7 +3,6 @@
  * web sites into such events.
  */
 
-export * from '../../compat/monitor.ts'
 export { type TelemetryFileState, telemetryFileStateSchema } from '../telemetry/file.ts'
 export { type FileErrors, type FolderReadResult, readFolder } from '../telemetry/folder.ts'
 export type { SkippedFile } from '../telemetry/listing.ts'

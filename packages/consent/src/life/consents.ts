@@ -149,7 +149,6 @@ export function toConsentEntry(consent: Consent, now: Timestamp): ConsentEntry {
     changed,
     ...(restored && { restored }),
     clauses,
-    ...(clauses.includes('recovery-fragments') && { coversRecoveryFragments: true }),
   }
 }
 

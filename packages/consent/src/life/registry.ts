@@ -51,8 +51,6 @@ export interface ConsentEntry {
   readonly restored?: { readonly terms: ConsentTerms; readonly until: Timestamp }
   /** What the accepted text allows beyond running tasks. Empty before the grant. */
   readonly clauses: readonly ConsentClause[]
-  /** @deprecated Use `clauses`. */
-  readonly coversRecoveryFragments?: true
 }
 
 export interface ConsentReview {
@@ -139,8 +137,6 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndNotifier, Consen
    *   write.
    */
   suspendAfterRestore(reason: string): readonly ConsentEntry[]
-  /** @deprecated Use `suspendAfterRestore`. */
-  putBack(reason: string): readonly ConsentEntry[]
   /**
    * Applies a revocation certificate that came from a peer, if this machine's owner signed it. This is needed because a
    * database restored from a backup may still show revoked consents as granted. Certificates of other owners are ignored.

@@ -42,7 +42,6 @@ export function createConsentRegistry(
     ...createLocalGate(consents, clock),
     ...createGranter(context, runner),
     ...revoker,
-    putBack: revoker.suspendAfterRestore,
     history,
     statusUri,
     statusList: context.status.sign,

@@ -8,6 +8,8 @@ import { createTableAuditSink } from '../life/table-audit-sink.ts'
 import { createConsentRegistry } from '../life/volunteer-registry.ts'
 import type { ConsentTerms } from '../terms.ts'
 
+export { deriveNarrowerToken } from './derive.ts'
+
 export interface TestRegistry {
   readonly registry: ConsentRegistry
   readonly volunteer: Identity

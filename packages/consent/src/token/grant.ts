@@ -1,7 +1,7 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { consentError } from '../errors.ts'
-import { assertTermsWithin, type ConsentChoices, intersectTerms } from '../intersect.ts'
+import { assertTermsWithin } from '../intersect.ts'
 import { signCertificate } from '../revocation/certificate.ts'
 import { type ConsentTerms, MAX_CONSENT_LIFETIME_MS } from '../terms.ts'
 import {
@@ -13,7 +13,6 @@ import {
   termsFromClaims,
 } from './claims.ts'
 import { digestOfText, signJws } from './jws.ts'
-import { verifyTokenChain } from './verify.ts'
 
 /** What the volunteer agreed to, and with whom. */
 export interface ConsentGrant {
@@ -67,47 +66,6 @@ export function renewConsent(
   return signRoot(volunteer, { ...previous, id, now, terms }, previous.id, [id, ...line])
 }
 
-/**
- * Derives a narrower token from one that `holder` holds, for the same node and requester.
- * @param until when the new token expires; it never outlasts its parent
- * @throws AskeeError `consent/chain` if `holder` does not hold the token, `consent/depth`, `consent/malformed`
- * @deprecated Agents verify derived tokens, but issue none.
- */
-export function deriveNarrowerToken(
-  holder: Identity,
-  parent: string,
-  child: {
-    id: string
-    now: Timestamp
-    choices: ConsentChoices
-    until?: Timestamp
-    holder?: NodeId
-    status: ConsentClaims['status']
-  },
-): SignedConsent {
-  const own = verifyTokenChain(parent)[0] as ConsentClaims
-  if (own.holder !== holder.id) {
-    throw consentError('consent/chain', `the token was given to ${own.holder}, not to ${holder.id}`)
-  }
-  const { id, now } = child
-  const { lifetime: _, ...terms } = intersectTerms(termsFromClaims(own), child.choices)
-  const certificate = signCertificate(holder, { id, now, consents: [id], until: own.expires })
-  const signed = signClaims(holder, certificate, {
-    ...own,
-    ...terms,
-    id,
-    issuedAt: now,
-    notBefore: Math.max(own.notBefore, now),
-    expires: Math.min(own.expires, child.until ?? own.expires),
-    renewOf: null,
-    holder: child.holder ?? holder.id,
-    status: child.status,
-    parents: [parent],
-  })
-  verifyTokenChain(signed.token)
-  return signed
-}
-
 function signRoot(
   volunteer: Identity,
   grant: ConsentGrant,
@@ -138,7 +96,7 @@ function signRoot(
 
 type DraftClaims = Omit<ConsentClaims, 'issuer' | 'revocation'>
 
-function signClaims(issuer: Identity, certificate: string, draft: DraftClaims): SignedConsent {
+export function signClaims(issuer: Identity, certificate: string, draft: DraftClaims): SignedConsent {
   const payload = claimsToPayload({ ...draft, issuer: issuer.id, revocation: digestOfText(certificate) })
   const claims = claimsFromPayload(payload)
   const token = signJws(issuer, TOKEN_TYPE, payload)

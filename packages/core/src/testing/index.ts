@@ -1,6 +1,5 @@
 /** Fakes of the core ports, and the acceptance suites that every adapter must pass. */
 
-export * from '../../compat/testing.ts'
 export { benchmarkSize, chooseCaseCount, IS_SMOKE_RUN } from './cases.ts'
 export { overrideMethods } from './decorate.ts'
 export * from './memory-block-store.ts'

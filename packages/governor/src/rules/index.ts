@@ -1,6 +1,5 @@
 /** The user's rules, as data and as a text file. This entry point also loads in a browser. */
 
-export * from '../../compat/rules.ts'
 export type { GovernorReasonCode } from '../state.ts'
 export { findRuleWarnings, RULE_WARNING_CODES, type RuleWarningCode } from './contradictions.ts'
 export {

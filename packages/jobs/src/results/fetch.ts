@@ -9,7 +9,7 @@ import { usageError } from '../errors.ts'
 import type { Emit } from '../events.ts'
 import { ResultCollector } from './collector.ts'
 import { receiveOutcome } from './large-output.ts'
-import { decodeOutcome, existingResultPaths, type TaskOutcome } from './outputs.ts'
+import { existingResultPaths, type TaskOutcome } from './outputs.ts'
 import { RunRecord, type RunRecordEntry } from './record.ts'
 import { hasResultsTable, type ResultsTableRow, writeResultsTable } from './table.ts'
 import { detectFileChange, detectResultChange, isResultLost, warnAboutChanges } from './verify.ts'
@@ -67,18 +67,6 @@ async function detectFormat(client: ControlClient, id: string): Promise<JobPart[
     return isProgramOutput(await buffer(await client.output(id, line.digest)), line.trap) ? 'program' : 'task'
   }
   return 'task'
-}
-
-/**
- * @deprecated Use {@link withOutcome}, which does not hold a large output in memory.
- * @throws AskeeError `wasi/output` if the output is malformed
- */
-export async function readOutcome(
-  { format }: JobPart,
-  output: AsyncIterable<Uint8Array>,
-  trap: string | null,
-): Promise<TaskOutcome> {
-  return decodeOutcome(format, { output: await buffer(output), trap })
 }
 
 /**

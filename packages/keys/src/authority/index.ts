@@ -4,7 +4,6 @@
  * separate entry point because most nodes never load it.
  */
 
-export * from '../../compat/authority.ts'
 export * from './authority.ts'
 export {
   CERTIFICATE_CAPABILITIES,

@@ -52,8 +52,6 @@ export interface PeerKeyCache {
    */
   recallVoid(nodes: Iterable<NodeId>, as?: RevokedIdentityCategory | 'told'): void
   readonly revokedIdentities: RevokedIdentities
-  /** @deprecated Use `revokedIdentities`. */
-  readonly voids: PeerKeyCache['revokedIdentities']
   /**
    * Returns a node's currently valid public key for the given purpose.
    * @throws AskeeError `keys/no-peer-key`, `keys/revoked`, `keys/identity-revoked`
@@ -168,7 +166,6 @@ export function createPeerKeyCache(
       for (const node of nodes) markRevoked(node, as ?? tierOf(node))
     },
     revokedIdentities,
-    voids: revokedIdentities,
     onVoid: listeners.add,
     current(node, use) {
       assertIdentity(node)

@@ -33,8 +33,6 @@ export interface RevocationRecordService {
   isDue(node: NodeId): boolean
   /** Schedules the next check of a node's revocations, according to the outcome of this one. */
   scheduleNextCheck(node: NodeId, outcome: 'done' | 'failed'): void
-  /** @deprecated Use `scheduleNextCheck`. */
-  readonly looked: RevocationRecordService['scheduleNextCheck']
   /**
    * Fetches the key revocations in a node's DHT record, without verifying them. Empty if there is no record.
    * @throws AskeeError if the lookup fails or takes more than five seconds
@@ -108,7 +106,6 @@ export function createRevocationRecordService(
       return at === undefined || clock.monotonic() >= at
     },
     scheduleNextCheck,
-    looked: scheduleNextCheck,
     async find(node) {
       const limit = new AbortController()
       const cancel = timers.after(FIND_TIMEOUT, () =>

@@ -1,6 +1,6 @@
 import { readdir, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
-import { AskeeError, bytesEqual, errorCode, type Random } from '@askee/core'
+import { AskeeError, bytesEqual, type Random } from '@askee/core'
 import type { DeviceKey } from '../device-key/device-key.ts'
 import {
   createFileIfAbsent,
@@ -156,40 +156,4 @@ async function namesIn(directory: string): Promise<string[]> {
     .filter((entry) => entry.endsWith(SUFFIX))
     .map((entry) => entry.slice(0, -SUFFIX.length))
   return names.filter((name) => NAME.test(name)).sort()
-}
-
-/**
- * Re-encrypts every secret with another device key, to change the device key's provider or after a suspected leak. An interrupted
- * call can be repeated, because secrets that are already encrypted with the new key, `to`, are skipped.
- * @returns the number of re-encrypted secrets
- * @deprecated No command replaces a device key, and the key also wraps secrets outside this store.
- */
-export async function rewrapKeyStore(
-  init: Omit<KeyStoreInit, 'deviceKey'> & { readonly from: DeviceKey; readonly to: DeviceKey },
-): Promise<number> {
-  const { directory, from, to, random, record } = init
-  let count = 0
-  for (const name of await namesIn(directory)) {
-    const path = fileOf(directory, name)
-    const wrapped = await readIfExists(path)
-    if (wrapped === undefined || (await isWrappedBy(to, wrapped, contextOf(name)))) continue
-    const bytes = await from.unwrap(wrapped, contextOf(name))
-    const again = await to.wrap(bytes, contextOf(name))
-    const changed = record?.changing(`${name}${SUFFIX}`, again)
-    await replaceFile(path, again, random)
-    changed?.(again)
-    bytes.fill(0)
-    count += 1
-  }
-  return count
-}
-
-async function isWrappedBy(key: DeviceKey, wrapped: Uint8Array, context: string): Promise<boolean> {
-  try {
-    ;(await key.unwrap(wrapped, context)).fill(0)
-    return true
-  } catch (error) {
-    if (errorCode(error) === 'keys/wrong-key') return false
-    throw error
-  }
 }

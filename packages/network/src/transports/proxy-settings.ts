@@ -1,4 +1,3 @@
-import http from 'node:http'
 import { BlockList, isIP } from 'node:net'
 import tls from 'node:tls'
 import { isLocalHost } from '../special-addresses.ts'
@@ -29,19 +28,6 @@ export function parseProxyUrl({ url }: ProxySettings): URL | undefined {
 /** Node's certificate authorities and the operating system's, which may include that of a TLS-inspecting proxy. */
 export function trustedCertificates(): string[] {
   return [...new Set([...tls.getCACertificates('default'), ...tls.getCACertificates('system')])]
-}
-
-/**
- * Gives this process's `fetch` the environment's proxy and the trusted authorities.
- * @deprecated Use `httpGet`.
- */
-export function applyProxyToFetch(): void {
-  tls.setDefaultCACertificates(trustedCertificates())
-  const proxy = proxyFromEnvironment()
-  const url = proxy && parseProxyUrl(proxy)
-  if (proxy === undefined || url === undefined) return
-  const noProxy = proxy.noProxy === '*' ? '*' : `${proxy.noProxy},localhost,127.0.0.1,[::1]`
-  http.setGlobalProxyFromEnv({ https_proxy: url.href, no_proxy: noProxy })
 }
 
 /** Whether to connect to a host through the proxy. This machine, the local network and `NO_PROXY` hosts bypass it. */

@@ -1,2 +1,1 @@
-export * from '../../compat/testing.ts'
 export { createFakeProver } from './fake-prover.ts'

@@ -1,6 +1,5 @@
 /** The acceptance suite that every Executor must pass, and helpers that build small test tasks. */
 
-export * from '../../compat/testing.ts'
 export type { TestExecutorFactory } from './acceptance-control.ts'
 export { buildCountdownTask } from './acceptance-stepwise.ts'
 export { registerExecutorTests } from './executor-acceptance.ts'

@@ -70,8 +70,6 @@ export interface Vault {
   damaged(limit: number): readonly DamagedVaultKey[]
   /** Records that the caller has reported a damaged key, so that `damaged` no longer lists it. */
   markReported(kid: Uint8Array): void
-  /** @deprecated Use `markReported`. */
-  readonly told: Vault['markReported']
   /** Clears the key cache, so that keys are read from disk again. */
   reread(): void
   /**
@@ -243,7 +241,6 @@ export async function createVault(components: VaultComponents): Promise<Vault> {
     },
     damaged: damaged.unreported,
     markReported: damaged.markReported,
-    told: damaged.markReported,
     reread: evictAll,
     erase(subject) {
       if (database.inTransaction) {

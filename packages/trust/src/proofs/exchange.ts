@@ -92,8 +92,6 @@ export interface ProofExchangeComponents extends ProofTopicComponents {
 export interface ProofExchange extends Startable {
   /** Publishes the documents if they form a valid proof. The returned promise never rejects. */
   publish(kind: string, documents: readonly Uint8Array[]): Promise<void>
-  /** @deprecated Use `publish`. */
-  readonly tell: ProofExchange['publish']
 }
 
 export function createProofExchange(components: ProofExchangeComponents): ProofExchange {
@@ -157,6 +155,5 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
       await catchUp.stop()
     },
     publish,
-    tell: publish,
   }
 }

@@ -85,8 +85,6 @@ export interface ReportExchangeComponents {
 export interface ReportExchange extends Startable {
   /** Publishes a report of this node's new observations at once, unless the last report is less than an hour old. */
   publishIfDue(): void
-  /** @deprecated Use `publishIfDue`. */
-  readonly news: ReportExchange['publishIfDue']
   /** Applies the last report that gossip brought from a followed observer, and asks the observer for its latest. */
   fetch(observer: NodeId): void
 }
@@ -172,7 +170,6 @@ export function createReportExchange(components: ReportExchangeComponents): Repo
       )
     },
     publishIfDue,
-    news: publishIfDue,
     async stop() {
       for (const clean of cleanup.splice(0)) clean()
       await catchUp.stop()

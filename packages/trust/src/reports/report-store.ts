@@ -31,8 +31,6 @@ export interface ReportStore {
   take(bytes: Uint8Array): Uint8Array | undefined
   /** Returns a snapshot of the valid reports. Reuse it for many nodes, because filtering the observers is costly. */
   snapshot(): ReportSnapshot
-  /** @deprecated Use `snapshot`. */
-  readonly heard: ReportStore['snapshot']
   /** Records a node's consent to being reported on, or removes it if null. */
   agree(node: NodeId, agreement: ReliabilityReportingConsent | null): void
   /** Stops allowing reports about a node, if `consent` is the consent that allowed them. */
@@ -106,7 +104,6 @@ export function openReportStore(
       return undefined
     },
     snapshot,
-    heard: snapshot,
     agree(node, agreement) {
       if (agreement === null) dropAgreement.run(node)
       else putAgreement.run(node, agreement.consent, agreement.expires, agreement.allowsNotices ? 1 : 0)

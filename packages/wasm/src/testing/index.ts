@@ -3,7 +3,6 @@
  * and a reference run in this process's V8.
  */
 
-export * from '../../compat/testing.ts'
 export * from './builder.ts'
 export * from './engine.ts'
 export * from './generate.ts'

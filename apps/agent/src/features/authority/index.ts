@@ -1,2 +1,1 @@
 export * from '@askee/authority'
-export * from '../../../compat/authority.ts'

@@ -8,4 +8,3 @@ export { toInvitationError } from '../invitations/routes.ts'
 export function serveFleet(init: Parameters<typeof serve>[0], logger: Parameters<typeof serve>[1]) {
   return serve(init, logger, sendProblemResponse)
 }
-export * from '../../../compat/fleet.ts'

@@ -1,4 +1,4 @@
-import { COMPUTE_PROTOCOL_IDS } from '@askee/compute/protocol/names'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { CONSENT_PROTOCOLS } from '@askee/consent'
 import { AskeeError, type AuditSink, type Mesh, type NodeId, type Startable } from '@askee/core'
 import {

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { COMPUTE_PROTOCOL_IDS } from '@askee/compute/protocol/names'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { CONSENT_PROTOCOLS } from '@askee/consent'
 import {
   AskeeError,
@@ -68,7 +68,6 @@ async function node(owner: Identity, first?: Node, isKnown = () => false): Promi
     {
       network: 'local',
       listen: ['/ip4/127.0.0.1/tcp/0'],
-      allowInbound: ['/ip4/127.0.0.1'],
       bootstrap: [],
       mdns: 'off',
       topics,

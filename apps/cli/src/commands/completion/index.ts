@@ -99,7 +99,7 @@ function locate(program: Command, words: readonly string[]): Position {
       at.option = option?.required || option?.optional ? option : undefined
       at.hasValue = option?.optional === true
     } else {
-      const inner = at.command.commands.find((one) => [one.name(), ...one.aliases()].includes(word))
+      const inner = at.command.commands.find((one) => one.name() === word)
       if (inner === undefined) at.arguments++
       else at.command = inner
     }

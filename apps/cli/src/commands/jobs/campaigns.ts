@@ -63,7 +63,6 @@ export function createCampaignsCommand(): Command {
     .option('--force', 'also delete results that were never fetched')
     .action(deleteJobs)
   return new Command('jobs')
-    .alias('campaigns')
     .description('show the queue of your jobs (default), or hold, release, prioritize, cancel or delete some')
     .addCommand(addJobFilters(listing), { isDefault: true })
     .addCommand(createJobsWhyCommand())

@@ -5,8 +5,8 @@ import {
   heartbeatSchema,
   pacedHeartbeatSchema,
   revealResponseSchema,
-} from '@askee/compute/protocol/messages'
-import { COMPUTE_PROTOCOL_IDS } from '@askee/compute/protocol/names'
+} from '@askee/compute-protocol/messages'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { type Digest, decode, digestOf, encode, type LeaseId, type Mesh } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import { type FaultConfig, faultForInput } from './draw.ts'

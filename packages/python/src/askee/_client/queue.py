@@ -6,7 +6,7 @@ import abc
 
 
 class Queued(abc.ABC):
-    """Work in the agent's queue, which `askee campaigns` shows. Changes survive restarts of the agent."""
+    """Work in the agent's queue, which `askee jobs` shows. Changes survive restarts of the agent."""
 
     def hold(self) -> None:
         """Starts no more tasks until `release` is called. Tasks that have begun finish."""

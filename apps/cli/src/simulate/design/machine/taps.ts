@@ -1,7 +1,7 @@
 /** Reports what a real agent sends and receives, without changing it. */
 import type { Agent } from '@askee/agent'
-import { revealResponseSchema } from '@askee/compute/protocol/messages'
-import { COMPUTE_PROTOCOL_IDS } from '@askee/compute/protocol/names'
+import { revealResponseSchema } from '@askee/compute-protocol/messages'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { decode, fromUtf8, type Mesh, toHex } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import {

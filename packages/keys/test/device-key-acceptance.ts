@@ -1,6 +1,6 @@
 import { bytesEqual, errorCode, utf8 } from '@askee/core'
 import type { VitestFunctions } from '@askee/core/testing'
-import { type DeviceKey, MAX_WRAPPABLE_SECRET_BYTES } from '../device-key/device-key.ts'
+import { type DeviceKey, MAX_WRAPPABLE_SECRET_BYTES } from '../src/device-key/device-key.ts'
 
 /** Supplies the device keys of the provider under test. */
 export interface DeviceKeyTestFixture {

@@ -1,4 +1,0 @@
-export {
-  /** @deprecated */ type UnlockedAuthority as OpenAuthority,
-  /** @deprecated */ verifyIssuedCertificate as verifyIssued,
-} from '@askee/authority'

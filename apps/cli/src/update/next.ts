@@ -1,2 +1,0 @@
-/** @deprecated Import it from `@askee/updates/install`. */
-export { stageNextVersion } from '@askee/updates/install'

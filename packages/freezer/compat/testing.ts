@@ -1,1 +1,0 @@
-export { /** @deprecated */ isXvfbInstalled as isXvfbThere } from '../src/testing/display.ts'

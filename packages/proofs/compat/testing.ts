@@ -1,1 +1,0 @@
-export { /** @deprecated */ createFakeProver as createOpenProver } from '../src/testing/fake-prover.ts'

@@ -1,5 +1,0 @@
-export {
-  /** @deprecated */ runWorkloadPlan as carryOut,
-  /** @deprecated */ type WorkloadPlan as Plan,
-  /** @deprecated */ type WorkloadResourceLimits as ResourceHint,
-} from '../src/workload.ts'
