@@ -1,8 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { benchmarkSize } from '@askee/core/testing'
-import { openDatabase } from '@askee/store'
-import { TRUST_MIGRATIONS } from '@askee/trust'
+import { openDatabase, TRUST_MIGRATIONS } from '@askee/store'
 import { EventQueue } from '../../packages/simulator/src/shared/queue.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 

@@ -2,13 +2,8 @@ import { getOrInsert, type Milliseconds, type NodeId, silentLogger } from '@aske
 import { MemoryMeshNode } from '@askee/core/testing'
 import { DAY, GIB, HOUR, MINUTE, SECOND } from '@askee/core/units'
 import { createIdentity, type Identity } from '@askee/keys'
-import { type Database, openDatabase } from '@askee/store'
-import {
-  createNoticeExchange,
-  createNoticeTopicRules,
-  createTrustStore,
-  TRUST_MIGRATIONS,
-} from '@askee/trust'
+import { type Database, openDatabase, TRUST_MIGRATIONS } from '@askee/store'
+import { createNoticeExchange, createNoticeTopicRules, createTrustStore } from '@askee/trust'
 import type { Cheat } from '../../packages/simulator/src/mesh/cheating.ts'
 import { type JobInit, SimulatedRequester } from '../../packages/simulator/src/mesh/requester.ts'
 import { SimulatedVolunteer } from '../../packages/simulator/src/mesh/volunteer.ts'

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type AuditEvent, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { benchmarkSize } from '@askee/core/testing'
-import { createVault, type Database, openDatabase } from '@askee/store'
-import { AUDIT_MIGRATIONS, type AuditLog, createAuditLog } from '../src/index.ts'
+import { AUDIT_MIGRATIONS, createVault, type Database, openDatabase } from '@askee/store'
+import { type AuditLog, createAuditLog } from '../src/index.ts'
 
 const EVENTS = benchmarkSize(5_000, 500)
 /** Events per transaction, equal to the audit log's maximum batch size. */

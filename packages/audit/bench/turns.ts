@@ -9,9 +9,8 @@ import { join } from 'node:path'
 import { monitorEventLoopDelay, performance } from 'node:perf_hooks'
 import { silentLogger, systemClock, systemRandom, systemTimers, type Timers } from '@askee/core'
 import { createIdentity } from '@askee/keys'
-import { createVault, openDatabase } from '@askee/store'
+import { AUDIT_MIGRATIONS, createVault, openDatabase } from '@askee/store'
 import {
-  AUDIT_MIGRATIONS,
   type CheckpointService,
   COMPLIANCE_PROFILES,
   type ComplianceProfile,

@@ -1,15 +1,9 @@
 import { decode, encode, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
-import { openDatabase } from '@askee/store'
+import { openDatabase, WITNESS_MIGRATIONS } from '@askee/store'
 import * as fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
-import {
-  createEvidenceStore,
-  type ForkEvidence,
-  signCheckpoint,
-  verifyForkEvidence,
-  WITNESS_MIGRATIONS,
-} from '../src/index.ts'
+import { createEvidenceStore, type ForkEvidence, signCheckpoint, verifyForkEvidence } from '../src/index.ts'
 import { EMPTY_TREE_ROOT_HASH } from '../src/merkle.ts'
 import { signConsistencyClaim, verifyConsistencyClaim } from '../src/witness/claim.ts'
 import { findForkEvidence } from '../src/witness/evidence.ts'

@@ -1,7 +1,7 @@
 import { VirtualTime } from '@askee/core/testing'
+import { AUDIT_MIGRATIONS } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
-  AUDIT_MIGRATIONS,
   COMPLIANCE_PROFILES,
   type ComplianceProfile,
   checkCompliance,

@@ -1,9 +1,9 @@
 import { join } from 'node:path'
 import { encode, type NodeId, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
-import { openDatabase } from '@askee/store'
+import { openDatabase, WITNESS_MIGRATIONS } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
-import { describeLogStart, IdentityConflictStore, WITNESS_MIGRATIONS } from '../src/index.ts'
+import { describeLogStart, IdentityConflictStore } from '../src/index.ts'
 import { signLogStartRecord } from '../src/own/log-start-record.ts'
 import {
   START_RECORD_PROTOCOL,

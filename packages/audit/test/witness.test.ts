@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { encode, systemRandom, type Timers } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
-import { openDatabase } from '@askee/store'
+import { openDatabase, WITNESS_MIGRATIONS } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
   cosign,
@@ -12,7 +12,6 @@ import {
   signCheckpoint,
   verifyAuditCheckpoint,
   verifyLog,
-  WITNESS_MIGRATIONS,
 } from '../src/index.ts'
 import { EMPTY_TREE_ROOT_HASH } from '../src/merkle.ts'
 import { signConsistencyClaim } from '../src/witness/claim.ts'

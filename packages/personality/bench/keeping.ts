@@ -1,10 +1,9 @@
 import { type NodeId, silentLogger, systemRandom } from '@askee/core'
 import { benchmarkSize, VirtualTime } from '@askee/core/testing'
-import { openDatabase } from '@askee/store'
+import { openDatabase, PERSONALITY_MIGRATIONS } from '@askee/store'
 import {
   createGenesis,
   createRelationshipStore,
-  PERSONALITY_MIGRATIONS,
   type RelationshipStore,
   signAnnouncement,
   verifyAnnouncement,

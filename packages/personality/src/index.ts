@@ -38,4 +38,3 @@ export {
 export * from './relationship-fragment.ts'
 export type { PastInteraction } from './relationship-table.ts'
 export * from './relationships.ts'
-export { PERSONALITY_MIGRATIONS } from './schema.ts'

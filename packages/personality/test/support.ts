@@ -1,7 +1,7 @@
 import { type NodeId, silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
-import { openDatabase } from '@askee/store'
-import { createRelationshipStore, PERSONALITY_MIGRATIONS } from '../src/index.ts'
+import { openDatabase, PERSONALITY_MIGRATIONS } from '@askee/store'
+import { createRelationshipStore } from '../src/index.ts'
 
 export const toNodeId = (name: string): NodeId => name as NodeId
 

@@ -9,7 +9,7 @@ import {
   type DatabaseFingerprint,
   readFingerprint,
 } from './generations/fingerprint.ts'
-import { type Migration, migrateDatabase } from './migrations.ts'
+import { type Migration, migrateDatabase } from './migrations/migrate.ts'
 import { checkIntegrity, enableDurableCommits } from './pragmas.ts'
 
 export type { Migration }

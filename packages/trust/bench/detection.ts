@@ -4,8 +4,8 @@ import { type NodeId, silentLogger, systemRandom, type TaskId } from '@askee/cor
 import { benchmarkSize, VirtualTime } from '@askee/core/testing'
 import { DAY } from '@askee/core/units'
 import { createIdentity } from '@askee/keys'
-import { type Database, openDatabase } from '@askee/store'
-import { createTrustStore, TRUST_MIGRATIONS, type TrustStore } from '@askee/trust'
+import { type Database, openDatabase, TRUST_MIGRATIONS } from '@askee/store'
+import { createTrustStore, type TrustStore } from '@askee/trust'
 import { signNotice } from '../src/notices/notice.ts'
 import { NoticeStore } from '../src/notices/notice-store.ts'
 

@@ -47,7 +47,6 @@ export { type Report, verifyConflictingReports } from './reports/report.ts'
 export type { ReportStore } from './reports/report-store.ts'
 export * from './reputation.ts'
 export type { Restriction } from './restriction.ts'
-export { TRUST_MIGRATIONS } from './schema.ts'
 export {
   applyObservation,
   initialTrustState,

@@ -2,7 +2,7 @@ import { AskeeError, type NodeId, silentLogger, systemRandom, type TaskId } from
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import { createIdentity, type Identity, signDocument } from '@askee/keys'
-import { openDatabase } from '@askee/store'
+import { openDatabase, TRUST_MIGRATIONS } from '@askee/store'
 import * as fc from 'fast-check'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import {
@@ -11,7 +11,6 @@ import {
   createNoticeTopicRules,
   createTrustStore,
   REQUIRED_AUDITS,
-  TRUST_MIGRATIONS,
   VolunteerWarnings,
 } from '../src/index.ts'
 import { NOTICES_TOPIC } from '../src/notices/exchange.ts'

@@ -1,6 +1,6 @@
 import { AskeeError, encode, type NodeId, silentLogger, utf8 } from '@askee/core'
 import { createMemoryMeshNetwork, overrideMethods, VirtualTime } from '@askee/core/testing'
-import { openDatabase } from '@askee/store'
+import { openDatabase, TRUST_MIGRATIONS } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
   createProofExchange,
@@ -9,7 +9,6 @@ import {
   PROOFS_TOPIC,
   type Proof,
   type ProofVerifiers,
-  TRUST_MIGRATIONS,
 } from '../src/index.ts'
 import { PROOFS_PROTOCOL } from '../src/proofs/exchange.ts'
 import { decodeAndVerifyProof, encodeProof } from '../src/proofs/proof.ts'

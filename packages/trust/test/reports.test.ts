@@ -1,7 +1,7 @@
 import { type NodeId, silentLogger } from '@askee/core'
 import { createMemoryMeshNetwork, seededRandom, VirtualTime } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
-import { openDatabase } from '@askee/store'
+import { openDatabase, TRUST_MIGRATIONS } from '@askee/store'
 import * as fc from 'fast-check'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
@@ -13,7 +13,6 @@ import {
   createReportTopicRules,
   createTrustStore,
   MAX_REPORTED_WEIGHT,
-  TRUST_MIGRATIONS,
   type TrustStore,
   verifyConflictingReports,
 } from '../src/index.ts'

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type NodeId, silentLogger, type TaskId } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
-import { type Database, openDatabase } from '@askee/store'
+import { type Database, openDatabase, TRUST_MIGRATIONS } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { createTrustStore, TRUST_MIGRATIONS, type TrustStore } from '../src/index.ts'
+import { createTrustStore, type TrustStore } from '../src/index.ts'
 
 const DAY = 24 * 3_600_000
 const [ANNA, BERT] = ['12D3KooWAnna' as NodeId, '12D3KooWBert' as NodeId]

@@ -11,7 +11,7 @@ import {
 import {
   commitInBackground,
   type DatabaseEncryptionOptions,
-  type Migration,
+  LEDGER_MIGRATIONS,
   openDatabase,
   whenSynced,
 } from '@askee/store'
@@ -19,68 +19,6 @@ import {
 /** Number of signed settlements to keep. Older settlements are deleted, but their credit stays in the totals. */
 const KEPT_SETTLEMENTS = 10_000
 const KEPT_MODULES = 64
-
-const MIGRATIONS: readonly Migration[] = [
-  {
-    version: 1,
-    sql: `
-      CREATE TABLE credit (
-        requester TEXT PRIMARY KEY,
-        -- decimal, because it may outgrow 64 bits
-        fuel TEXT NOT NULL
-      ) STRICT;
-      -- what requesters signed
-      CREATE TABLE settlements (
-        sequence INTEGER PRIMARY KEY AUTOINCREMENT,
-        digest TEXT NOT NULL UNIQUE,
-        requester TEXT NOT NULL,
-        campaign TEXT NOT NULL,
-        received INTEGER NOT NULL,
-        document BLOB NOT NULL
-      ) STRICT;
-    `,
-  },
-  {
-    version: 2,
-    sql: `
-      -- tasks under way, to go on with after a restart
-      CREATE TABLE saved_tasks (
-        lease TEXT PRIMARY KEY,
-        task BLOB NOT NULL
-      ) STRICT;
-    `,
-  },
-  {
-    version: 3,
-    sql: `
-      -- processor time that tasks took here
-      CREATE TABLE worked (
-        requester TEXT PRIMARY KEY,
-        milliseconds REAL NOT NULL
-      ) STRICT;
-    `,
-  },
-  {
-    version: 4,
-    sql: `
-      -- where the blocks of large instrumented modules are
-      CREATE TABLE saved_modules (
-        key TEXT PRIMARY KEY,
-        record BLOB NOT NULL
-      ) STRICT;
-    `,
-  },
-  {
-    version: 5,
-    sql: `
-      -- leases and results that are not settled yet
-      CREATE TABLE leases (
-        lease TEXT PRIMARY KEY,
-        record BLOB NOT NULL
-      ) STRICT;
-    `,
-  },
-]
 
 /** An accepted settlement and the credit that it added. */
 export interface AcceptedSettlement {
@@ -120,7 +58,7 @@ export interface Ledger {
 
 /** Opens or creates the ledger at a file path or `:memory:`. `sealing` encrypts the file. @throws AskeeError `store/*` */
 export function openLedger(path: string, sealing?: DatabaseEncryptionOptions, open = openDatabase): Ledger {
-  const database = open(path, MIGRATIONS, sealing && { ...sealing, late: true })
+  const database = open(path, LEDGER_MIGRATIONS, sealing && { ...sealing, late: true })
   const select = database.prepare('SELECT fuel FROM credit WHERE requester = ?').pluck()
   const upsert = database.prepare(
     'INSERT INTO credit (requester, fuel) VALUES (?, ?) ON CONFLICT (requester) DO UPDATE SET fuel = excluded.fuel',

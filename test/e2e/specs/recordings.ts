@@ -1,7 +1,7 @@
 import { type NodeId, silentLogger, type TaskId } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
-import { openDatabase } from '@askee/store'
-import { createTrustStore, TRUST_MIGRATIONS } from '@askee/trust'
+import { openDatabase, TRUST_MIGRATIONS } from '@askee/store'
+import { createTrustStore } from '@askee/trust'
 import * as fc from 'fast-check'
 import {
   CORRECT_OUTPUT_DIGEST,

@@ -1,4 +1,4 @@
-import { AUDIT_MIGRATIONS, type AuditLog, createAuditLog } from '@askee/audit'
+import { type AuditLog, createAuditLog } from '@askee/audit'
 import {
   CONSENT_MIGRATIONS,
   type ConsentInventory,
@@ -10,6 +10,7 @@ import {
 } from '@askee/consent'
 import { type BlockStore, errorText } from '@askee/core'
 import {
+  AUDIT_MIGRATIONS,
   closeWhenSynced,
   createBlockStore,
   createVault,

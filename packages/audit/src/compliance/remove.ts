@@ -11,12 +11,11 @@ import {
   REMOVAL_EVENT_SUBJECT,
   readRemoval,
 } from '../removals/removal-event.ts'
-import { LEGAL_HOLD_SUBJECTS_SQL } from '../schema.ts'
 import { createEventLoopYielder, type YielderComponents } from '../yielder.ts'
 import { ERASURE_REQUESTED_ACTION } from './check.ts'
 import { assertNoLegalHold, holdsOn, relinkHoldsAfterCrash } from './holds.ts'
 import type { ComplianceProfile, RetentionJurisdiction } from './profile.ts'
-import { findExpiredContents, type Scan, tryReadEvent } from './scan.ts'
+import { findExpiredContents, LEGAL_HOLD_SUBJECTS_SQL, type Scan, tryReadEvent } from './scan.ts'
 
 /** Selects the contents whose indexes are in a JSON array, unless they are under legal hold. */
 const LISTED_AND_NOT_HELD = `idx IN (SELECT value FROM json_each(?)) AND subject NOT IN (${LEGAL_HOLD_SUBJECTS_SQL})`

@@ -3,7 +3,6 @@ import { DAY } from '@askee/core/units'
 import type { Database } from '@askee/store'
 import { attemptOr } from '../errors.ts'
 import type { AuditLog } from '../log.ts'
-import { LEGAL_HOLD_SUBJECTS_SQL } from '../schema.ts'
 import type { EventLoopYielder } from '../yielder.ts'
 import {
   type ComplianceProfile,
@@ -11,6 +10,9 @@ import {
   type RetentionJurisdiction,
   regionSchema,
 } from './profile.ts'
+
+/** A subquery for the subjects under legal hold. */
+export const LEGAL_HOLD_SUBJECTS_SQL = 'SELECT subject FROM audit_legal_holds WHERE released IS NULL'
 
 /** Rows per query. */
 const PAGE = 128

@@ -9,9 +9,15 @@ import {
   systemTimers,
   type Timers,
 } from '@askee/core'
-import { closeWhenSynced, createVault, type Database, openDatabase, type Vault } from '@askee/store'
 import {
   AUDIT_MIGRATIONS,
+  closeWhenSynced,
+  createVault,
+  type Database,
+  openDatabase,
+  type Vault,
+} from '@askee/store'
+import {
   type AuditLog,
   createAuditLog,
   createRetentionService,

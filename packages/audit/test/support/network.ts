@@ -1,7 +1,7 @@
 import { encode, type Mesh, type NodeId, type Startable, silentLogger, systemRandom } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
-import { type Database, openDatabase } from '@askee/store'
+import { type Database, openDatabase, WITNESS_MIGRATIONS } from '@askee/store'
 import {
   type AuditLog,
   type CheckpointService,
@@ -18,7 +18,6 @@ import {
   type LogStartStore,
   openLogStartStore,
   type RollbackDetector,
-  WITNESS_MIGRATIONS,
   type Witness,
 } from '../../src/index.ts'
 import { signConsistencyClaim } from '../../src/witness/claim.ts'

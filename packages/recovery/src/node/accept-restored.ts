@@ -1,6 +1,6 @@
 import { existsSync, rmSync, statSync } from 'node:fs'
 import { basename } from 'node:path'
-import { AUDIT_MIGRATIONS, createAuditLog, createLogHealthTracker, openLogStartStore } from '@askee/audit'
+import { createAuditLog, createLogHealthTracker, openLogStartStore } from '@askee/audit'
 import { CONSENT_MIGRATIONS, createConsentRegistry } from '@askee/consent'
 import {
   AskeeError,
@@ -23,6 +23,7 @@ import {
 } from '@askee/data-directory'
 import { revokeKeysAfterRestore } from '@askee/keys'
 import {
+  AUDIT_MIGRATIONS,
   checkDatabase,
   createVault,
   type DatabaseEncryptionOptions,

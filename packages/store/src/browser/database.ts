@@ -8,7 +8,7 @@ import initSqlite, {
 } from '@sqlite.org/sqlite-wasm'
 import type { Database } from '../database.ts'
 import type { DatabaseEncryptionOptions } from '../encryption/sealed-database.ts'
-import { type Migration, migrateDatabase } from '../migrations.ts'
+import { type Migration, migrateDatabase } from '../migrations/migrate.ts'
 
 type Statement = Omit<ReturnType<Database['prepare']>, 'raw' | 'safeIntegers' | 'pluck'> & {
   pluck(): Statement

@@ -1,9 +1,8 @@
 import { join } from 'node:path'
 import { systemClock, systemRandom, systemTimers } from '@askee/core'
 import { identityFromSeed } from '@askee/keys'
-import { createVault, openDatabase } from '@askee/store'
+import { AUDIT_MIGRATIONS, createVault, openDatabase } from '@askee/store'
 import {
-  AUDIT_MIGRATIONS,
   createAuditLog,
   signCheckpoint,
   type VerificationReport,

@@ -4,11 +4,10 @@ import {
   createAuditExporter,
   createRetentionService,
   type RetentionService,
-  WITNESS_MIGRATIONS,
 } from '@askee/audit'
 import { errorText, type Mesh, type NodeId, type Timers } from '@askee/core'
 import { storeAuditLogName } from '@askee/recovery/node'
-import { closeWhenSynced, type Database, openDatabase, type Vault } from '@askee/store'
+import { closeWhenSynced, type Database, openDatabase, type Vault, WITNESS_MIGRATIONS } from '@askee/store'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import { type AuditMonitor, createAuditMonitor } from './monitor.ts'

@@ -1,13 +1,12 @@
 import { type Requester, verifyBrokenCommitment } from '@askee/compute'
 import type { NodeId } from '@askee/core'
-import { openDatabase } from '@askee/store'
+import { openDatabase, TRUST_MIGRATIONS } from '@askee/store'
 import {
   createTrustStore,
   type ProofExchange,
   type ProofVerifiers,
   type ReportExchange,
   reputationAboveNewcomerLevel,
-  TRUST_MIGRATIONS,
   type TrustStore,
   verifyConflictingReports,
 } from '@askee/trust'

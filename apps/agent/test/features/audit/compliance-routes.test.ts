@@ -1,19 +1,12 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import {
-  AUDIT_MIGRATIONS,
-  createAuditExporter,
-  createAuditLog,
-  createRetentionService,
-  signCheckpoint,
-  WITNESS_MIGRATIONS,
-} from '@askee/audit'
+import { createAuditExporter, createAuditLog, createRetentionService, signCheckpoint } from '@askee/audit'
 import { testRegistry } from '@askee/consent/testing'
 import { silentLogger, systemRandom } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { createVault, openDatabase } from '@askee/store'
+import { AUDIT_MIGRATIONS, createVault, openDatabase, WITNESS_MIGRATIONS } from '@askee/store'
 import fastify from 'fastify'
 import { expect, it } from 'vitest'
 import { createComplianceHandlers } from '../../../src/features/audit/compliance-routes.ts'

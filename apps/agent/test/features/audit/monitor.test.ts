@@ -1,19 +1,19 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import {
-  AUDIT_MIGRATIONS,
-  createAuditLog,
-  signCheckpoint,
-  verifyForkEvidence,
-  WITNESS_MIGRATIONS,
-} from '@askee/audit'
+import { createAuditLog, signCheckpoint, verifyForkEvidence } from '@askee/audit'
 import { CONSENT_MIGRATIONS, type WorkRequest } from '@askee/consent'
 import { grantForTest, testRegistry } from '@askee/consent/testing'
 import { encode, silentLogger, startAll, systemRandom } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { closeWhenSynced, createVault, openDatabase } from '@askee/store'
+import {
+  AUDIT_MIGRATIONS,
+  closeWhenSynced,
+  createVault,
+  openDatabase,
+  WITNESS_MIGRATIONS,
+} from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
 import { type AuditAlert, createAuditMonitor } from '../../../src/features/audit/monitor.ts'
 

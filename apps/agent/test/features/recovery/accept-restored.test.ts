@@ -1,7 +1,7 @@
 import { copyFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { AUDIT_MIGRATIONS, createAuditLog } from '@askee/audit'
+import { createAuditLog } from '@askee/audit'
 import {
   CONSENT_MIGRATIONS,
   type ConsentRegistry,
@@ -13,7 +13,7 @@ import { grantForTest, testRegistry } from '@askee/consent/testing'
 import { errorCode, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { type AgentPaths, agentPaths, openSecrets } from '@askee/data-directory'
 import { createIdentity } from '@askee/keys'
-import { closeWhenSynced, createVault, openDatabase } from '@askee/store'
+import { AUDIT_MIGRATIONS, closeWhenSynced, createVault, openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import {
   acceptRestoredData,

@@ -1,4 +1,6 @@
-import { appendOnlyTriggersSql, type Migration, VAULT_MIGRATIONS } from '@askee/store'
+import { appendOnlyTriggersSql } from '../append-only.ts'
+import type { Migration } from './migrate.ts'
+import { VAULT_MIGRATIONS } from './vault.ts'
 
 /** The audit database's migrations, starting with those of the vault that encrypts the event contents. */
 export const AUDIT_MIGRATIONS: readonly Migration[] = [
@@ -100,6 +102,3 @@ export const AUDIT_MIGRATIONS: readonly Migration[] = [
     `,
   },
 ]
-
-/** A subquery for the subjects under legal hold. */
-export const LEGAL_HOLD_SUBJECTS_SQL = 'SELECT subject FROM audit_legal_holds WHERE released IS NULL'

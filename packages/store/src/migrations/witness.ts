@@ -1,4 +1,4 @@
-import type { Migration } from '@askee/store'
+import type { Migration } from './migrate.ts'
 
 export const WITNESS_MIGRATIONS: readonly Migration[] = [
   {

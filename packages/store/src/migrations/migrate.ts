@@ -1,6 +1,6 @@
 import { AskeeError } from '@askee/core'
 import type Database from 'better-sqlite3-multiple-ciphers'
-import { pathError } from './errors.ts'
+import { pathError } from '../errors.ts'
 
 /** One numbered schema migration. It must never change after its release. */
 export interface Migration {

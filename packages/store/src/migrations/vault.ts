@@ -1,4 +1,4 @@
-import type { Migration } from '../database.ts'
+import type { Migration } from './migrate.ts'
 
 /** The migrations that create the vault's tables. In a shared database they must come first. */
 export const VAULT_MIGRATIONS: readonly Migration[] = [

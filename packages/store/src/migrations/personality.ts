@@ -1,4 +1,5 @@
-import { appendOnlyTriggersSql, type Migration } from '@askee/store'
+import { appendOnlyTriggersSql } from '../append-only.ts'
+import type { Migration } from './migrate.ts'
 
 /** Database migrations of the relationship store. */
 export const PERSONALITY_MIGRATIONS: readonly Migration[] = [
