@@ -7,13 +7,12 @@ import { computeResultCommitment, digestOfResultClaim } from '@askee/compute-pro
 import { type CampaignId, digestOf, type Fuel, type LeaseId, type NodeId, toHex, utf8 } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { openDatabase } from '@askee/store'
+import { JOURNAL_MIGRATIONS, openDatabase } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { applyCoordinatorEvent } from '../src/coordinator/machine.ts'
 import type { CoordinatorEvent } from '../src/coordinator/state/events.ts'
 import { type CoordinatorState, DEFAULT_COORDINATOR_POLICY } from '../src/coordinator/state/state.ts'
 import { createJournal, type Journal } from '../src/journal/journal.ts'
-import { JOURNAL_MIGRATIONS } from '../src/journal/migrations.ts'
 
 /** A campaign report that the first release produced from the fixture journal. */
 interface FixtureReport {
