@@ -64,7 +64,8 @@ export type ModuleFunctions = Pick<
 export function readFunctions(bytes: Uint8Array): ModuleFunctions {
   const code = iterateSections(bytes).find(({ id }) => id === SECTION_ID.code)
   const reader = new ByteReader(bytes, code?.start ?? 0, code?.end ?? 0)
-  const bodies = Array.from({ length: reader.count(LIMITS.functions, 'function bodies') }, () => {
+  const count = code === undefined ? 0 : reader.count(LIMITS.functions, 'function bodies')
+  const bodies = Array.from({ length: count }, () => {
     const length = reader.u32()
     reader.skip(length)
     return { start: reader.pos - length, end: reader.pos }

@@ -1,4 +1,5 @@
-import { type SectionContent, withSections } from '../binary/sections.ts'
+import { ByteReader } from '../binary/reader.ts'
+import { iterateSections, type SectionContent, withSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { OP } from '../instrument/sequences.ts'
 import { I64 } from '../opcodes/types.ts'
@@ -64,6 +65,20 @@ export function encodeEntries<T>(
   const out = new ByteWriter(own.bytes.byteLength + 4096).u32(own.count + added.length).bytes(own.bytes)
   for (const entry of added) write(out, entry)
   return out.view()
+}
+
+/** Encodes the content of one of the module's sections, followed by the `added` entries. The module need not be decoded. */
+export function encodeAppendedEntries<T>(
+  module: Uint8Array,
+  sectionId: number,
+  added: readonly T[],
+  write: (out: ByteWriter, entry: T) => void,
+): Uint8Array {
+  const section = iterateSections(module).find(({ id }) => id === sectionId)
+  if (section === undefined) return encodeEntries(added, write)
+  const reader = new ByteReader(module, section.start, section.end)
+  const count = reader.u32()
+  return encodeEntries(added, write, { count, bytes: module.subarray(reader.pos, section.end) })
 }
 
 /** Returns the content of a code section with the `added` bodies, without copying the others. */

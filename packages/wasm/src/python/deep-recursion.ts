@@ -7,7 +7,13 @@ import { refuseModule } from '../errors.ts'
 import { OP } from '../instrument/sequences.ts'
 import { readLocalGroups } from '../lower/instructions.ts'
 import { lowerSections } from '../lower/sections.ts'
-import { encodeCodeSection, encodeEntries, writeGlobal, writeType, zeroGlobal } from '../module/extend.ts'
+import {
+  encodeAppendedEntries,
+  encodeCodeSection,
+  writeGlobal,
+  writeType,
+  zeroGlobal,
+} from '../module/extend.ts'
 import { type Module, SECTION_ID } from '../module/model.ts'
 import { iterateFunctionNames } from '../module/names.ts'
 import { planTrampoline, type TrampolineEdits } from '../resumable/trampoline.ts'
@@ -135,13 +141,8 @@ function withCountedDeallocation(code: Uint8Array): Uint8Array {
 
 /** Applies the edits to the runtime's own sections, because `module` lacks its tags and reference types. It keeps its names. */
 function withEdits(runtime: Uint8Array, module: Module, edits: TrampolineEdits): Uint8Array {
-  const sections = [...iterateSections(runtime)]
-  const append = <T>(id: number, added: readonly T[], write: (out: ByteWriter, entry: T) => void) => {
-    const { start, end } = sections.find((section) => section.id === id)!
-    const reader = new ByteReader(runtime, start, end)
-    const count = reader.u32()
-    return [id, encodeEntries(added, write, { count, bytes: runtime.subarray(reader.pos, end) })] as const
-  }
+  const append = <T>(id: number, added: readonly T[], write: (out: ByteWriter, entry: T) => void) =>
+    [id, encodeAppendedEntries(runtime, id, added, write)] as const
   const added = edits.functions.map(({ body }) => body)
   const contents = new Map<number, SectionContent>([
     append(SECTION_ID.type, edits.types, writeType),
@@ -149,7 +150,7 @@ function withEdits(runtime: Uint8Array, module: Module, edits: TrampolineEdits):
     append(SECTION_ID.global, edits.globals.map(zeroGlobal), writeGlobal),
     [SECTION_ID.code, encodeCodeSection(module, (index) => edits.bodies.get(index), added)],
   ])
-  const custom = sections.filter(({ id }) => id === SECTION_ID.custom)
+  const custom = [...iterateSections(runtime)].filter(({ id }) => id === SECTION_ID.custom)
   return withSections(
     runtime,
     contents,
