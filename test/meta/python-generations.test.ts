@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { describeGeneration, RUNTIME_GENERATION } from '../../packages/jobs/src/python/generation.ts'
+import { RUNTIME_GENERATION } from '../../packages/jobs/src/python/generation.ts'
 import { addStandIns, LAUNCHER } from '../../packages/jobs/src/python/launcher.ts'
 
 const PACKAGE = join(import.meta.dirname, '../../packages/python/src/askee')
@@ -28,9 +28,4 @@ it('OPS-7 each edit of the code in the sandbox declares whether Python results c
     files: Object.fromEntries(paths.map((path) => [path, digestOf(read(path))])),
   }
   expect(present, ADVICE).toEqual(pinned)
-})
-
-it('OPS-7 each generation gives the tasks of a script other keys', () => {
-  const described = [2, 3, 4].map((generation) => JSON.stringify(describeGeneration(generation)))
-  expect(new Set(described).size).toBe(3)
 })

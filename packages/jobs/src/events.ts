@@ -23,7 +23,6 @@ export type NoticeCode =
   | 'first-input-only'
   | 'folder-task'
   | 'followed-link'
-  | 'integer-width'
   | 'legacy-results'
   | 'lost-work'
   | 'open-alarm'
@@ -147,8 +146,6 @@ export interface JobContext {
   readonly usesStdio: boolean
   /** Whether the caller takes created files from the `result` events, so that they need no temporary folder. */
   readonly takesFiles?: boolean
-  /** Whether Python runs exactly as in Askee 0.5.0, because the work was begun with that release or an earlier one. */
-  readonly usesEarlierRuntime?: boolean
   /** The packages that a local run of the default Python runtime is not expected to import. Default: those that it cannot. */
   readonly omittedPackages?: readonly string[] | undefined
   /** The initial memory of that runtime. */

@@ -13,7 +13,7 @@ from support.scripts import run_with_prelude
 
 from askee._campaign import Result
 from askee._client.answers import read_answers
-from askee._client.comparison.causes import likely_cause, suggest_checks
+from askee._client.comparison.causes import suggest_checks
 from askee._client.comparison.difference import Difference
 from askee._client.comparison.sample import _why_unknown
 from askee._client.comparison.unsent import UnsentPaths
@@ -340,21 +340,9 @@ class CreatedFiles(unittest.TestCase):
 
 
 class Causes(unittest.TestCase):
-    def test_an_overflow_is_suggested_only_if_the_numbers_fit_one(self):
-        for remote, native in (("FileNotFoundError", "text"), ([], [1]), (False, True), (None, 1)):
-            difference = Difference("", remote, native)
-            self.assertIsNone(likely_cause(difference))
-            self.assertNotIn("32 bits", suggest_checks(difference, frozenset(), is_tiny=False))
-        with mock.patch.dict(sys.modules):
-            sys.modules.pop("numpy", None)
-            for native, name, is_suggested in (
-                (3, "numpy", False),
-                (5e9, "math", False),
-                (5e9, "numpy", True),
-            ):
-                text = suggest_checks(Difference("", 1, native), frozenset([name]), is_tiny=False)
-                self.assertEqual("32 bits" in text, is_suggested)
-        self.assertIn("32 bits", likely_cause(Difference("", 1, 2**32 + 1)))
+    def test_a_large_difference_is_not_blamed_on_integers(self):
+        text = suggest_checks(Difference("", 1, 2**32 + 1), frozenset(["numpy"]), is_tiny=False)
+        self.assertRegex(text, "^The cause is not known. To check: `askee runtime` lists [^;]*$")
 
     def test_the_signal_is_that_of_the_run_that_was_killed(self):
         runs = [

@@ -241,7 +241,7 @@ class Shipping(unittest.TestCase):
         """
         lines = run("import sys\n" + textwrap.dedent(script), **{"site-packages/extra/__init__": "VALUE = 5"})
         self.assertEqual(
-            [line for line in lines if "32 bits" not in line],
+            lines,
             ["Tasks get these packages from your Python: extra (1 kB)", "[5]", "[5]"],
         )
 

@@ -16,14 +16,14 @@ import { installScientificPython } from '../../fixtures/scientific-python.ts'
 
 const FUNCTION = `import askee, numpy as np
 def gram(size):
-    matrix = np.arange(size * size, dtype=np.int64).reshape(size, size)
+    matrix = np.arange(size * size).reshape(size, size) * 10**5
     return matrix @ matrix.T
 sizes = range(1, 7)
 results = askee.map(gram, sizes, data="requester")
 print([np.array_equal(value, gram(size)) for value, size in zip(results.values(), sizes)])
 print(results.comparison["summary"])`
 const SCRIPT = `import sys, numpy as np
-print(np.loadtxt(sys.stdin, delimiter=",").sum(axis=0).tolist())`
+print(np.loadtxt(sys.stdin, delimiter=",").sum(axis=0).tolist(), np.arange(10**5).sum())`
 
 describe('the real Python runtime', () => {
   const mesh = new AgentMeshFixture()
@@ -80,7 +80,7 @@ describe('the real Python runtime', () => {
   })
   afterAll(() => mesh.stop())
 
-  it('WSM-8 returns the right arrays of a function although a volunteer lies', async () => {
+  it('WSM-8 WSM-13 returns the right arrays of a function although a volunteer lies', async () => {
     writeFileSync(at('function.py'), FUNCTION)
     const { stdout } = await runWithLiar('first-liar', 'python3', 'function.py')
     expect(stdout).toMatch(
@@ -88,13 +88,13 @@ describe('the real Python runtime', () => {
     )
   })
 
-  it('WSM-8 writes the right outputs of a script although a volunteer lies', async () => {
+  it('WSM-8 WSM-13 writes the right outputs of a script although a volunteer lies', async () => {
     writeFileSync(at('script.py'), SCRIPT)
     writeFileSync(at('a.csv'), '1,2\n3,4\n')
     writeFileSync(at('b.csv'), '0.5,1\n0.25,1\n')
     const options = ['--each', '*.csv', '--output-dir', 'out', '--data', 'requester']
     await runWithLiar('second-liar', process.execPath, ASKEE_BIN_PATH, 'run', 'script.py', ...options)
     const outputs = ['a', 'b'].map((name) => readFileSync(at(`out/${name}.csv.out`), 'utf8'))
-    expect(outputs).toEqual(['[4.0, 6.0]\n', '[0.75, 2.0]\n'])
+    expect(outputs).toEqual(['[4.0, 6.0] 4999950000\n', '[0.75, 2.0] 4999950000\n'])
   })
 })

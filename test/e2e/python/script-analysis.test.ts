@@ -41,13 +41,13 @@ async function plan(
 it('WSM-8 without a Python, a script is sent with its modules and gets advice', async () => {
   const files = {
     's.py': '"""\nimport unused\n"""\ntype Row = list[int]\nif 0: import broken\nimport helper',
-    'helper.py': 'import numpy as np\nprint(np.zeros(3, int))',
+    'helper.py': 'import pickle\nprint(pickle.dumps(3))',
     'broken.py': 'print "old"',
     'unused.py': '',
   }
   expect(await plan(files)).toEqual({
     sent: ['s.py', 'broken.py', 'helper.py'],
-    warnings: [expect.stringMatching(/^helper\.py has `print\(np\.zeros\(3, int\)\)`.*32 bits/)],
+    warnings: [expect.stringMatching(/^helper\.py has `print\(pickle\.dumps\(3\)\)`.*Never load/)],
   })
 })
 

@@ -196,15 +196,15 @@ askee.map(spin, [0], f=0, compare="off")`
     await requester.client.cancelled(id, 'enough')
   })
 
-  it('WSM-8 WSM-5 resumes a task after its volunteer has restarted', async () => {
+  it('WSM-8 WSM-5 WSM-13 resumes a task after its volunteer has restarted', async () => {
     // The task must last until it gets checkpoints, even on a fast machine.
     const rounds = 300_000_000
-    const code = `import askee
+    const code = `import askee, numpy as np
 def count(rounds):
-    total = 0
+    total, numbers = 0, np.arange(10**5)
     for i in range(rounds):
         total = (total * 31 + i) % 1_000_003
-    return total
+    return total, int(numbers.sum()), int(np.arange(10**5).sum())
 print(askee.map(count, [${rounds}], f=0).values())`
     writeFileSync(at('long.py'), code)
     const printed = python.run('long.py')
@@ -224,6 +224,9 @@ print(askee.map(count, [${rounds}], f=0).values())`
     await mesh.host('a', requester.addresses, {}, { executor })
     let total = 0
     for (let i = 0; i < rounds; i++) total = (total * 31 + i) % 1_000_003
-    expect([await printed, new Set(resumed)]).toEqual([`[${total}]\n`, new Set([true])])
+    expect([await printed, new Set(resumed)]).toEqual([
+      `[(${total}, 4999950000, 4999950000)]\n`,
+      new Set([true]),
+    ])
   })
 })

@@ -8,10 +8,10 @@ import { agree, countFinishedTasks, press, waitForHeadline } from './visitor.ts'
 
 const JOB = `import askee, numpy
 def total(n):
-    return int((numpy.arange(n) ** 2).sum())
-print(list(askee.map(total, [10, 100], data="requester", f=0, progress=False).values()))`
+    return int(numpy.arange(n).sum())
+print(list(askee.map(total, [10, 10**5], data="requester", f=0, progress=False).values()))`
 
-it('DSK-3 WSM-8 a tab runs Python with NumPy', async ({ signal }) => {
+it('DSK-3 WSM-8 WSM-13 a tab runs Python with NumPy', async ({ signal }) => {
   const mesh = createFixture()
   await startServer(mesh)
   const page = await (await launchBrowser('Chromium')).newPage()
@@ -23,6 +23,6 @@ it('DSK-3 WSM-8 a tab runs Python with NumPy', async ({ signal }) => {
   const job = promisify(execFile)(String(process.env.PYTHON), ['-c', JOB], options)
   const [{ stdout }] = await Promise.all([job, press(page, 'Download')])
 
-  expect(stdout).toBe('[285, 328350]\n')
+  expect(stdout).toBe('[45, 4999950000]\n')
   await expect.poll(() => countFinishedTasks(page)).toBeGreaterThan(0)
 })

@@ -40,6 +40,7 @@ const EXCERPT_LENGTH = 100
 /** Matches the errors of a Python that lacks a package or is too old for the script. */
 const UNFIT_PYTHON = /^(?:ModuleNotFound|Import|Syntax)Error: .*|^Python was not found/m
 const MAX_LISTED_TIMES = 3
+const NARROW_TYPES = 'long and size_t have 32 bits in a task; use int64_t'
 const HELP = 'askee help researchers/programs#where-results-can-differ-from-a-native-build'
 
 interface Sample {
@@ -251,16 +252,13 @@ export class NativeCheck implements AsyncDisposable {
     const isFma = await this.#agreesWithoutFma(task, output, signal).catch(() => undefined)
     if (isFma)
       return "Likely cause: rounding by fused multiply-add (FMA) in this computer's math library. Without FMA, the native run agrees with the task"
-    const integers = this.#isPython
-      ? "NumPy's default integer has 32 bits in a task; use dtype=np.int64"
-      : 'long and size_t have 32 bits in a task; use int64_t'
-    if (isOverflow(difference)) return `Likely cause: overflow. ${integers}`
+    if (!this.#isPython && isOverflow(difference)) return `Likely cause: overflow. ${NARROW_TYPES}`
     // What was observed is a better lead than these guesses.
     if (!haveDifferentNumbers(difference) || this.reports.describe(task).length > 0)
       return this.#suggestChecks(task, [])
     const fma =
       isFma === undefined ? ['rounding by fused multiply-add (a run without it was not possible)'] : []
-    const overflow = mayBeOverflow(difference) ? [`an overflow (${integers})`] : []
+    const overflow = !this.#isPython && mayBeOverflow(difference) ? [`an overflow (${NARROW_TYPES})`] : []
     return this.#suggestChecks(task, [...fma, ...overflow])
   }
 

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
-import { extname, relative, resolve } from 'node:path'
+import { relative, resolve } from 'node:path'
 import { escapeTerminalText } from '@askee/core/text'
 import type { SharedImageReader } from '@askee/sandbox'
 import { MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
 import { usageError } from '../errors.ts'
-import { type Emit, type JobContext, note, warning } from '../events.ts'
+import { type Emit, type JobContext, warning } from '../events.ts'
 import { CommonFiles, MAX_INLINE_FILE_BYTES } from '../inputs/common-files.ts'
 import { fromRoot, tryStat } from '../inputs/files.ts'
 import { tryRealPath } from '../inputs/links.ts'
@@ -14,7 +14,6 @@ import { findProgram, type ProgramToRun } from '../program/find.ts'
 import { readModule } from '../program/read.ts'
 import { createAliasFiles } from '../python/aliases.ts'
 import { OMITTED_PACKAGE_EXIT_CODE, omitPackages } from '../python/archive.ts'
-import { hasEarlierWork } from '../python/earlier.ts'
 import { hasStandIns, replaceStandInsByGeneration } from '../python/launcher.ts'
 import { findRuntimeLicenses } from '../python/licenses.ts'
 import { listUnreachablePackages } from '../python/packages.ts'
@@ -71,11 +70,10 @@ export async function planJob(
   path: string,
   args: readonly string[],
   given: RunOptions,
-  caller: JobContext,
+  context: JobContext,
 ): Promise<PlannedJob> {
-  const program = fromRoot(caller.root, path)
-  const options = withPathsFrom(caller.root, given)
-  const context = withRuntimeOfFolder(caller, program, options)
+  const program = fromRoot(context.root, path)
+  const options = withPathsFrom(context.root, given)
   const { placeholder, env = {}, outputDir } = options
   const results = [options.results ?? []].flat()
   const copies = new CopyRecord(outputDir ?? context.root, [...results, ...(options.return ?? [])])
@@ -172,15 +170,6 @@ function warnAboutShadowedFile(files: readonly MountedFile[], { root, emit }: Jo
   const { path, source } = moved
   const text = `a task that opens ${path} gets the file that is sent from ${relative(root, source)}, and not this folder's ${path}, which was not sent`
   emit(warning('ambiguous-path', escapeTerminalText(text)))
-}
-
-function withRuntimeOfFolder(context: JobContext, program: string, options: RunOptions): JobContext {
-  const { outputDir, okExit } = options
-  const isPython = extname(program).toLowerCase() === '.py'
-  if (!isPython || outputDir === undefined || !hasEarlierWork(outputDir, okExit)) return context
-  const text = `${options.isStaging ? 'this job' : escapeTerminalText(outputDir)} was begun with Askee 0.5.0 or earlier, so it keeps that Python runtime. A new ${options.isStaging ? 'job' : '--output-dir'} gets the current one`
-  context.emit(note('legacy-results', text))
-  return { ...context, usesEarlierRuntime: true }
 }
 
 /** A file that is mounted at several paths counts once. */

@@ -16,6 +16,7 @@ import { type Emit, note, warning, withProgress } from '../events.ts'
 import { hashSharedImage } from '../inputs/common-files.ts'
 import { tryStat } from '../inputs/files.ts'
 import type { RunOptions } from '../options.ts'
+import { NARROW_INTEGERS_REASON, predatesWideIntegers, RUNTIME_GENERATION } from '../python/generation.ts'
 import {
   assignResultNames,
   commonParentFolder,
@@ -36,6 +37,8 @@ const MAX_RESENT_SHARED_BYTES = 256 * 1024 * 1024
 
 type TaskPlan = Pick<CampaignPlan, 'task' | 'checker' | 'shared' | 'keyedShared'> & {
   readonly options: RunOptions
+  /** Only Python scripts are observed. */
+  readonly isObserved?: boolean | undefined
 }
 
 /** One task of a run. While its `digest` is empty, so are `sourceDigest` and `key`. */
@@ -52,6 +55,8 @@ export type PlannedTask = CampaignInput & {
   readonly isTaskOf: (entry: RunRecordEntry) => boolean
   /** Whether an entry differs from this task only in its verification options. */
   readonly isVerifiedOtherwise: (entry: RunRecordEntry) => boolean
+  /** Whether this is a Python task, and an entry's result may be wrong because its integers had 32 bits. */
+  readonly hasNarrowIntegers: (entry: RunRecordEntry) => boolean
 }
 
 /**
@@ -128,9 +133,11 @@ export async function buildPlannedTasks(
       return { job, sourceDigest, digest, length, content, key, isTaskOf: matches, isVerifiedOtherwise }
     }),
   )
+  const hasNarrowIntegers = (entry: RunRecordEntry): boolean =>
+    plan.isObserved === true && predatesWideIntegers(entry)
   if (outputDir === undefined) {
     const names = nameWithoutFolder(jobs)
-    return tasks.map((task, i) => ({ ...task, source: '', name: names[i] ?? '' }))
+    return tasks.map((task, i) => ({ ...task, hasNarrowIntegers, source: '', name: names[i] ?? '' }))
   }
   const directory = realpathSync(outputDir)
   const rowOf = (job: JobDefinition): ResultNamingInput['row'] => {
@@ -160,6 +167,7 @@ export async function buildPlannedTasks(
   if (plan.options.params !== undefined) warnAboutStaleResults(names, record, outputDir, emit)
   return tasks.map((task, i) => ({
     ...task,
+    hasNarrowIntegers,
     name: names[i]?.name ?? '',
     row: unnamed[i]?.row?.id,
     insteadOf: names[i]?.insteadOf,
@@ -288,6 +296,10 @@ export function reserveResultNames(
     if (foreign !== undefined) throw foreignError(foreign)
   }
   const directory = realpathSync(outputDir)
+  const narrowPaths = known
+    .filter(({ name, hasNarrowIntegers }) => hasNarrowIntegers(record.entries.get(name) as RunRecordEntry))
+    .flatMap(({ name }) => existingResultPaths(outputDir, name))
+  setAside(narrowPaths, outputDir, emit, NARROW_INTEGERS_REASON)
   const unattributed = known.filter((task) => {
     const { source, sourceDigest, row } = record.entries.get(task.name) ?? {}
     if (source === undefined) return true
@@ -310,7 +322,7 @@ export function reserveResultNames(
   record.save(
     tasks.map(({ name, source, sourceDigest, row, insteadOf }) => [
       name,
-      { source, sourceDigest, row, insteadOf, key: '', campaign: '', index: 0 },
+      { source, sourceDigest, row, insteadOf, runtime: RUNTIME_GENERATION, key: '', campaign: '', index: 0 },
     ]),
   )
 }

@@ -38,7 +38,7 @@ export async function findProgram(
   const runtime = await findRuntime(options.runtime, context)
   const { modules, limits } = await listRuntimeContents(runtime)
   const script = toTaskPath(path, context.root)
-  const hasStandIns = isPython && !context.usesEarlierRuntime && needsStandIns(runtime, script)
+  const hasStandIns = isPython && needsStandIns(runtime, script)
   const named = (options.files ?? []).map((file) => basename(file, '.py'))
   if (hasStandIns) named.push(...ADDED_MODULES)
   const available = modules && new Set([...modules, ...named])

@@ -6,6 +6,9 @@ import { assertDiskSpace, digestOf } from '@askee/core'
 import { ensureCachedFolder } from '@askee/toolchain/cache'
 import type { DownloadListener, PinnedWheel } from '@askee/toolchain/wheel'
 
+/** NumPy follows this function. It has static functions with the same names as CPython's, such as `long_add`. */
+const LAST_OF_CPYTHON = 'PyInit__symtable'
+
 interface RuntimeEdit {
   /** Everything that determines the edit's effect. It must change whenever `apply` gives other bytes. */
   readonly identity: string
@@ -15,8 +18,8 @@ interface RuntimeEdit {
 
 /** Returns the edits, in the order in which they are applied. */
 async function listEdits(): Promise<RuntimeEdit[]> {
-  const { readPythonKernels } = await import('@askee/toolchain/python-kernels')
-  const kernels = await readPythonKernels()
+  const { readPythonIntegers, readPythonKernels } = await import('@askee/toolchain/python-kernels')
+  const [kernels, integers] = await Promise.all([readPythonKernels(), readPythonIntegers()])
   return [
     {
       identity: `kernels ${digestOf(kernels)}`,
@@ -25,6 +28,11 @@ async function listEdits(): Promise<RuntimeEdit[]> {
     {
       identity: 'deep recursion 1',
       apply: async (module) => (await import('@askee/wasm')).withDeepRecursion(module),
+    },
+    {
+      identity: `integers ${digestOf(integers)}`,
+      apply: async (module) =>
+        (await import('@askee/wasm')).withLinkedObjects(module, [integers], { preferAfter: LAST_OF_CPYTHON }),
     },
   ]
 }

@@ -7,7 +7,7 @@ import { tryStat } from '../inputs/files.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
 import { type AnalysisSetting, SourceAnalyzer } from './analysis.ts'
 import { type InstalledPackages, NEEDS, type PackageImport, selectPackages } from './installed.ts'
-import { hasExactIntegers, INTEGER_NOTICE, NO_ADVICE, type PythonLimits } from './limits.ts'
+import { NO_ADVICE, type PythonLimits } from './limits.ts'
 import { type Source, SourceReader } from './sources.ts'
 
 /** The comments that name packages, as `modules=` and `exclude_modules=` do for a function. */
@@ -87,7 +87,6 @@ export async function findScriptAndImports(
   const files = new Map([[script, true]])
   const seen = new Set<string>()
   const sources: Source[] = []
-  const libraries: string[] = []
   const foreign: ForeignImport[] = []
   const excluded = new Set<string>()
   const isInRuntime = (top: string): boolean =>
@@ -120,21 +119,15 @@ export async function findScriptAndImports(
       const local = excluded.has(top) ? [] : localModule(folder, top, isAvailable, emit)
       // Which modules of a package run is not known.
       for (const path of local) if (!files.has(path)) files.set(path, isRequired && local.length === 1)
-      if (local.length === 0 && isAvailable) libraries.push(top)
       if (local.length > 0 || isAvailable) seen.add(top)
       else foreign.push({ name, need: isRequired ? 'required' : optionalNeed, label, isInScript })
     }
   }
-  // Askee 0.5.0 sent no optional package, and one would change the keys of the tasks that it has finished.
-  const isEarlierJob = context.usesEarlierRuntime && !foreign.some(isNecessary)
-  const imports = isEarlierJob || isFunctionScript ? [] : foreign
+  const imports = isFunctionScript ? [] : foreign
   const present = [...(available ?? []), ...seen]
   const packages = await findPackages(imports, { available: present, limits, runtime, python }, context)
   const formats = limits.formats.filter(({ reader }) => wantsAdvice && seen.has(reader))
   warnAboutFormats([...inputs], formats, emit)
-  const texts = sources.map(({ text }) => text)
-  if (wantsAdvice && !hasExactIntegers(texts, [...libraries, ...packages.libraries]))
-    emit(note('integer-width', INTEGER_NOTICE))
   return { sources, packages: packages.files, wantsAdvice }
 }
 

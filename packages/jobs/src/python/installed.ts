@@ -36,8 +36,6 @@ const answerSchema = z.object({
   rewritten: z.array(z.tuple([z.string(), z.base64()])),
   /** For each import, null or why it would fail, as the rest of a sentence that ends with the module's name. */
   problems: z.array(z.string().nullable()),
-  /** The runtime's packages that the sent ones may import. */
-  libraries: z.array(z.string()),
   /** The names and sizes of what is sent. */
   summary: z.string().nullable(),
   /** Why the packages may give other results in a task. */
@@ -67,7 +65,7 @@ export async function selectPackages(
     const problems = imports.map(({ name, need }) =>
       need === 'excluded' ? null : explainWithoutPython(name, reason, limits),
     )
-    return { files: [], problems, libraries: [], summary: null, warnings: [] }
+    return { files: [], problems, summary: null, warnings: [] }
   }
   const executable = imports.length === 0 ? undefined : findNativeProgram(python)
   if (executable === undefined) return withoutPackages(`there is no ${python ?? 'python3 on the PATH'}`)

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { ImageFile } from '../inputs/common-files.ts'
 import type { MountedFile } from '../inputs/task-paths.ts'
-import { describeGeneration } from './generation.ts'
+import { RUNTIME_GENERATION } from './generation.ts'
 
 /**
  * Python code that runs the script named by the next argument. It extends `sys.path`, because the default runtime's isolated
@@ -65,9 +65,7 @@ function isStandIn({ path }: MountedFile): boolean {
 export function replaceStandInsByGeneration(library: readonly MountedFile[]): ImageFile[] | undefined {
   const first = library.findIndex(isStandIn)
   if (first < 0) return undefined
-  const generation = Object.entries(describeGeneration()).map(([name, text]) => {
-    const [path, bytes] = [`${FOLDER}/${PACKAGE}/${name}`, Buffer.from(text)]
-    return { path, source: path, size: bytes.byteLength, bytes }
-  })
-  return library.filter((file) => !isStandIn(file)).toSpliced(first, 0, ...generation)
+  const [path, bytes] = [`${FOLDER}/${PACKAGE}/generation`, Buffer.from(String(RUNTIME_GENERATION))]
+  const generation = { path, source: path, size: bytes.byteLength, bytes }
+  return library.filter((file) => !isStandIn(file)).toSpliced(first, 0, generation)
 }

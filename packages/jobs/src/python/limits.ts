@@ -11,33 +11,17 @@ const TABLES =
   'The runtime cannot read or write Parquet, Feather or ORC. Use CSV, and convert on your computer: pd.read_parquet("a.parquet").to_csv("a.csv", index=False)'
 const IMAGES =
   'The runtime cannot read or write JPEG, WebP, AVIF or compressed TIFF. Use PNG, and convert on your computer: Image.open("a.jpg").save("a.png")'
-const INT64 = 'Write np.int64 as the dtype'
 
-/** A script with this comment gets neither the notice nor warnings about pitfalls. */
+/** A script with this comment gets no warnings about pitfalls. */
 export const NO_ADVICE = '# askee: no-advice'
-export const INTEGER_NOTICE = `Note: NumPy's default integer, hash() and sys.maxsize have 32 bits in a task. If integers can exceed 2147483647, write np.int64 as the dtype. To hide this, add "${NO_ADVICE}" to the script.`
 
 const { raw } = String
-/** The start of a call's arguments, which may have one level of parentheses. */
-const ARGUMENTS = raw`(?:[^()]|\([^()]{0,200}\)){0,200}?`
-const NUMPY = raw`\b(?:np|numpy)\.`
-const INT = raw`(?:\bint\b(?![(.'"])|['"](?:u?intp?|int_|u?long)['"]|${NUMPY}(?:int_|u?intp|uint|u?long)\b)`
-const TAKES_TYPE =
-  'astype|to_numpy|view|dtype|(?:as)?array|(?:zeros|ones|empty|full)(?:_like)?|fromiter|loadtxt'
-const INTEGER_LIST = raw`[\[(\s]{0,20}(?:list\()?(?:(?:int|len|range)\(|map\(int\b|-?\d+\s*[,\]*])`
-const MAKES_INTEGERS = [
-  raw`\barange\(`,
-  raw`${NUMPY}(?:indices|bincount|random\.(?:randint|permutation|poisson|binomial))\(`,
-  raw`${NUMPY}(?:(?:as)?array|(?:cum)?sum|(?:cum)?prod|dot|power)\((?=${INTEGER_LIST})`,
-].join('|')
 
 export interface PythonLimits {
   /** The interpreter's major and minor version; null if it is not known. */
   readonly pythonVersion: string | null
   /** Code that causes a warning if it matches all `patterns`. The warning quotes the line that the first one matches. */
   readonly pitfalls: readonly { readonly patterns: readonly string[]; readonly advice: string }[]
-  /** Code cannot truncate an integer if it imports only these `modules`, and does not match the pattern `unless`. */
-  readonly exactIntegers: { readonly modules: readonly string[]; readonly unless: string }
   /** Well-known packages that have compiled code, each with an alternative. */
   readonly compiled: Readonly<Record<string, string>>
   /** Advice for packages of which only some modules or versions need compiled code. */
@@ -62,43 +46,10 @@ const LIMITS: PythonLimits = {
   pythonVersion: '3.15',
   pitfalls: [
     {
-      patterns: [
-        [
-          raw`\b(?:dtype|otypes)\s*=\s*(?:\[[^\]]{0,200}?|[\w.]{1,40}\(${ARGUMENTS})?${INT}`,
-          raw`\b(?:${TAKES_TYPE})\(${ARGUMENTS}${INT}`,
-          raw`(?:['"]:|\{\w+:| =)\s*${INT}`,
-        ].join('|'),
-        raw`\b(?:otypes|${TAKES_TYPE})\b`,
-      ],
-      advice: `In a task this integer type has 32 bits, so 5000000000 becomes 705032704. ${INT64}`,
-    },
-    {
-      patterns: [
-        raw`(?:${MAKES_INTEGERS})(?!${ARGUMENTS}(?:dtype|\d\.|\)\.astype))`,
-        raw`[\w)\]] ?(?:\*|<<|@)|\b(?:(?:cum|ein)?sum|(?:cum)?prod|dot|outer|square|(?:matrix_)?power)\(`,
-      ],
-      advice: `In a task NumPy's default integer has 32 bits, so sums and products above 2147483647 are wrong. ${INT64}`,
-    },
-    {
       patterns: [raw`\b(?:(?:(?:cloud)?pickle|joblib|dill)\.dumps?|to_pickle)\(`],
       advice: `Never load a volunteer's pickle on your computer: it can run any code. To use fitted models safely, see ${GUIDE}`,
     },
   ],
-  exactIntegers: {
-    modules:
-      `__future__ abc argparse base64 bisect builtins bz2 cmath collections contextlib copy copyreg csv dataclasses
-      datetime decimal enum fileinput fractions functools glob gzip hashlib heapq io itertools json logging lzma math numbers
-      operator os pathlib pprint random re shutil statistics string sys tempfile textwrap time typing unicodedata uuid
-      warnings zlib
-      ast atexit binascii calendar codecs colorsys concurrent configparser contextvars difflib email encodings errno filecmp
-      fnmatch getopt getpass graphlib hmac html http inspect ipaddress keyword linecache locale mimetypes multiprocessing
-      posixpath queue reprlib secrets shlex signal socket sqlite3 stat subprocess tarfile threading token tokenize tomllib
-      traceback types urllib weakref xml zipfile zoneinfo
-      attr attrs bs4 dateutil jinja2 markupsafe more_itertools packaging pyparsing regex six tabulate tomli_w toolz tqdm
-      typing_extensions tzdata wrapt xmltodict yaml`.split(/\s+/),
-    // These names depend on the word size, or load code without an import statement, as `askee.Model` does.
-    unless: raw`\b(?:hash|__hash__|maxsize|memoryview|eval|exec|__import__|__builtins__|Model)\b`,
-  },
   compiled: {
     ...forEach('torch torchvision tensorflow keras jax onnxruntime sentence_transformers', NETWORKS),
     ...forEach('transformers tokenizers safetensors', `Use it on your computer. ${NETWORKS}`),
@@ -147,10 +98,4 @@ export function pythonLimits(isDefault: boolean): PythonLimits {
 export function adviseOnFormats(stderr: Uint8Array): string | undefined {
   const end = Buffer.from(stderr.subarray(-4096)).toString()
   return LIMITS.formats.find(({ error }) => end.match(error))?.advice
-}
-
-/** @param libraries the top-level modules that the sources import, except for each other */
-export function hasExactIntegers(sources: readonly string[], libraries: readonly string[]): boolean {
-  const { modules, unless } = LIMITS.exactIntegers
-  return libraries.every((name) => modules.includes(name)) && !sources.some((source) => source.match(unless))
 }

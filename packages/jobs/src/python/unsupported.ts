@@ -67,6 +67,19 @@ export const UNSUPPORTED: readonly Unsupported[] = [
     error: raw`memmap\.py", line \d+, in __new__\s+OSError: \[Errno \d+\] Read-only`,
     advice: 'A task cannot write through a memory map. Use mmap_mode="r" or "c" (for np.memmap, mode=)',
   },
+  {
+    calls: [],
+    starts: [],
+    error: raw`too large to convert to C (?:long|ssize_t)\b(?! long)|invalid dims: array size|dimensions are too large`,
+    advice:
+      "Lengths, shapes and a library's index arrays have 32 bits in a task. Convert such an array with a.astype(np.int64), and compute larger positions with * and divmod",
+  },
+  {
+    calls: [],
+    starts: [],
+    error: raw`ValueError: lam value too large`,
+    advice: 'RandomState cannot draw beyond 2147483647 in a task. Use np.random.default_rng()',
+  },
 ]
 
 export const NUMBA_NOTICE = `Note: a task does not compile Numba's functions, so their loops are slow, and Python integers in them do not wrap at 64 bits (${GUIDE})`

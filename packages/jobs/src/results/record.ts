@@ -32,7 +32,7 @@ const entrySchema = z.object({
   own: z.boolean().optional(),
   /** Whether the task saw the files of `--files` at their relative paths. Earlier versions used their base names. */
   keepsPaths: z.boolean().optional(),
-  /** The generation of Askee's Python runtime. Absent for the runtime of 0.5.0 and earlier. */
+  /** The generation of Askee's Python runtime. Absent for the first. */
   runtime: z.number().optional(),
   /** Whether the task reports what it did. Those of 0.6.0 and earlier do not. */
   isObserved: z.boolean().optional(),

@@ -13,7 +13,6 @@ import { note } from '../events.ts'
 import { type RunOptions, selectAssuranceLevel } from '../options.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import { prepareModule } from '../program/prepare.ts'
-import { RUNTIME_GENERATION } from '../python/generation.ts'
 import { usesSmallRuntime } from '../python/packages.ts'
 import { RunRecord } from '../results/record.ts'
 import { type MeshRunPlan, runOnMesh } from './mesh.ts'
@@ -73,7 +72,6 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
     keyedShared: job.keyedShared,
     libraryBytes: job.runtimeBytes && job.runtimeBytes - job.source.module.byteLength,
     isObserved: job.isObserved,
-    runtime: context.usesEarlierRuntime ? undefined : RUNTIME_GENERATION,
     work,
     checker,
     areCeilings,

@@ -99,8 +99,9 @@ export async function runLocally(
     findVerifiedEntry(task, record, outputDir ?? ''),
   )
   const verified = tasks.map(
-    ({ name }) =>
+    ({ name, hasNarrowIntegers }) =>
       Boolean(record.entries.get(name)?.campaign) &&
+      !hasNarrowIntegers(record.entries.get(name) as RunRecordEntry) &&
       existsSync(join(outputDir ?? '', `${name}.out`)) &&
       !isResultLost(outputDir ?? '', name, record.entries.get(name)?.written),
   )

@@ -28,6 +28,7 @@ import {
   reserveResultNames,
   updateResultTimestamps,
 } from '../planning/tasks.ts'
+import { RUNTIME_GENERATION } from '../python/generation.ts'
 import { ResultCollector } from '../results/collector.ts'
 import { discardResult, withdrawDoubtedResults } from '../results/doubt.ts'
 import { confirmFetched } from '../results/fetch.ts'
@@ -46,7 +47,6 @@ export interface MeshRunPlan extends CampaignPlan {
   /** The path of the program or script. */
   readonly program: string
   readonly options: RunOptions
-  readonly runtime: RunRecordEntry['runtime']
   readonly isObserved: boolean | undefined
   readonly nativeCheck: NativeCheck
   readonly status: NodeStatusView
@@ -377,7 +377,7 @@ class MeshRun {
     const common = {
       limits: { fuel: Number(limits.fuel), memoryBytes, outputBytes, wallTime },
       keepsPaths: true,
-      runtime: this.#plan.runtime,
+      runtime: RUNTIME_GENERATION,
       ...(this.#plan.isObserved && { isObserved: true }),
       verification: { f: options.f, engines: options.engines, assurance: options.assurance },
     }
@@ -489,6 +489,7 @@ class MeshRun {
   entryOf(task: PlannedTask): RunRecordEntry | undefined {
     const entry = this.#record.entries.get(task.name)
     if (entry === undefined || task.isTaskOf(entry)) return entry
+    if (task.hasNarrowIntegers(entry)) return undefined
     if (!this.#plan.options.retryFailed || entry.campaign === '' || entry.row !== task.row) return undefined
     // The digest of any other task also covers the script, which the fix may have changed.
     const isOneFile = task.job.label === '' && task.job.input.isFolder !== true

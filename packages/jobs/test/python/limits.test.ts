@@ -1,11 +1,12 @@
-import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
 import { readModule } from '../../src/program/read.ts'
 import { findScriptAndImports } from '../../src/python/imports.ts'
-import { INTEGER_NOTICE, NO_ADVICE, pythonLimits } from '../../src/python/limits.ts'
+import { NO_ADVICE, pythonLimits } from '../../src/python/limits.ts'
 import { context, emit } from '../context.ts'
 import { ABSENT_RUNTIME, hasPython, PYTHON } from './interpreters.ts'
 
@@ -13,43 +14,11 @@ const directory = mkdtempSync(join(tmpdir(), 'askee-limits-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 const limits = pythonLimits(true)
 const PYTHON_SOURCES = new URL('../../../python/src/', import.meta.url)
-const MODULES = [
-  ...limits.exactIntegers.modules,
-  ...'PIL numpy pandas scipy importlib pkgutil struct _operator'.split(' '),
-]
-/** Statements, and an expression with another value in a task. `test_learning.py` checks that in the sandbox. */
-const TRUNCATING: string[][] = JSON.parse(
-  readFileSync(new URL('../tests/truncating.json', PYTHON_SOURCES), 'utf8'),
-)
-const INEXACT = [...TRUNCATING, ['import größe', 'größe.total(item)'], ['import keys', 'keys.key(item)']]
-const EXACT = [
-  ['', 'sum(item) ** 2'],
-  ['import math, os.path, sys', 'math.prod(item)'],
-  ['import configparser, sqlite3, traceback, zipfile', 'sum(item)'],
-  ['import plain', 'plain.mul(*item)'],
-  ['import yaml', 'yaml.dump(item)'],
-]
-writeFileSync(join(directory, 'größe.py'), 'def total(item): import numpy; return numpy.sum(item)')
-writeFileSync(join(directory, 'keys.py'), 'def key(item): return hash(sum(item))')
-writeFileSync(join(directory, 'plain.py'), 'from operator import mul')
+const MODULES = ['PIL', 'joblib', 'numpy', 'pandas']
 const NONE = /^$/
 /** Code, and the warning or error that it causes. */
 const CASES: readonly (readonly [string, RegExp])[] = [
-  ...[
-    'pd.read_csv(io.StringIO(text), dtype={"user id": int})',
-    'pd.read_csv(path,\n  dtype = "int")',
-    'column.astype(int)',
-    'np.zeros((2, 3), int)',
-    'np.array(ids, dtype=np.int_)',
-    'TYPES = {name: int for name in names}\nframe.astype(TYPES)',
-    'np.arange(n).sum() / 2.0',
-    'x = np.random.randint(0, n, 9)\nx * x',
-    'np.prod([int(word) for word in words])',
-  ].map((code) => [code, /32 bits.*np\.int64/] as const),
-  ['np.zeros(int(n), dtype=np.int64).astype("int64")  # not dtype=int', NONE],
-  ['def f(n: int) -> int: return np.arange(len(n), dtype=np.int64).sum()', NONE],
-  ['parser.add_argument("n", type=int); np.arange(0, 1, 0.1) * np.array([1, 2.5])', NONE],
-  ['rows[np.arange(n)]', NONE],
+  ['np.arange(n).sum() + column.astype(int)', NONE],
   ['joblib.dump(model, "m")', /Never load/],
   ['import torch', /compiled.*NumPy.*Nothing was sent/],
   ['from xgboost import train', /HistGradientBoosting.*Nothing was sent/],
@@ -92,58 +61,24 @@ for source in sources:
   expect(lines.slice(0, -1)).toEqual(CASES.map(([, expected]) => expect.stringMatching(expected)))
 })
 
-it.runIf(hasPython).each(INEXACT)(
-  'CMP-23 notes that a script can truncate integers: %s; %s',
-  async (setup, expression) => {
-    expect(await checkScript(`${setup}\nprint(${expression})`)).toContain(INTEGER_NOTICE)
-  },
-)
-
-it.runIf(hasPython).each(EXACT)(
-  'CMP-23 gives no notice for a script with exact integers: %s; %s',
-  async (setup, expression) => {
-    expect(await checkScript(`${setup}\nprint(${expression})`)).toBe('')
-  },
-)
-
 it.runIf(hasPython)('CMP-23 gives no advice for a script that declines it', async () => {
-  expect(await checkScript(`${NO_ADVICE}\nimport numpy as np\nnp.arange(9).sum()`)).toBe('')
+  expect(await checkScript(`${NO_ADVICE}\nimport joblib\njoblib.dump(model, 'm')`)).toBe('')
 })
 
-it.runIf(hasPython)(
-  'CMP-23 notes once that a function can truncate integers, and -W error stops no job',
-  () => {
-    const code = `import askee, json, logging, pathlib, runpy, sys
-limits, modules, folder, sources = json.load(sys.stdin.buffer)
-sys.path.insert(0, folder)
-askee._client.runtime._runtimes[None] = askee._client.runtime.Runtime([], [], {}, frozenset(modules), {}, limits=limits)
-logging.getLogger("askee.advice").addFilter(lambda record: print(record.getMessage()[:5], end=""))
-for index, source in enumerate(sources):
-    askee._limits._log_once.cache_clear()
-    path = pathlib.Path(folder, f"f{index}.py")
-    path.write_bytes(source.encode())
-    function = runpy.run_path(str(path))["f"]
-    for _ in range(2): askee.map(function, [1], local=True, compare="off")
-    print()`
-    // A function cannot import `*`.
-    const define = ([setup = '', expression]: string[]): string =>
-      `def f(item):\n ${setup.replace('*', 'add')}\n return ${expression}`
-    const cases = [
-      ...INEXACT.map((row) => [define(row), 'Note:']),
-      ...EXACT.map((row) => [define(row), '']),
-      ['f = hash', 'Note:'],
-      ['from operator import neg as f', ''],
-      [define(['import numpy as np', 'np.arange(9).sum()']), 'f hasNote:'],
-    ]
-    const input = JSON.stringify([limits, MODULES, directory, cases.map(([source]) => source)])
-    const lines = execFileSync('python3', ['-Werror', '-Bc', code], {
-      cwd: PYTHON_SOURCES,
-      input,
-      encoding: 'utf8',
-    }).split(/\r?\n/)
-    expect(cases.map(([source], index) => [source, lines[index]])).toEqual(cases)
-  },
-)
+it.runIf(hasPython)('CMP-23 -W error stops no function because of advice', () => {
+  const code = `import askee, json, pickle, sys
+askee._client.runtime._runtimes[None] = askee._client.runtime.Runtime([], [], {}, frozenset(["pickle"]), {}, limits=json.load(sys.stdin))
+def f(item): return pickle.dumps(item)
+askee.map(f, [1], local=True, compare="off")`
+  const script = join(directory, 'advice.py')
+  writeFileSync(script, code)
+  const { status, stderr } = spawnSync('python3', ['-Werror', '-B', script], {
+    env: { ...process.env, PYTHONPATH: fileURLToPath(PYTHON_SOURCES) },
+    input: JSON.stringify(limits),
+    encoding: 'utf8',
+  })
+  expect([status, stderr]).toEqual([0, expect.stringMatching(/^f has .*Never load/)])
+})
 
 it.runIf(hasPython)(
   'OPS-7 warns about a JPEG or Parquet input only if the script imports its reader',

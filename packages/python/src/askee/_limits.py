@@ -6,13 +6,8 @@ import functools
 import logging
 import re
 import warnings
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
-
-_INTEGER_NOTICE = (
-    "Note: NumPy's default integer, hash() and sys.maxsize have 32 bits in a task. If integers can exceed 2147483647, "
-    'write np.int64 as the dtype. To hide this: logging.getLogger("askee.advice").setLevel("ERROR")'
-)
 
 
 def warn_without_raising(text: str) -> None:
@@ -49,15 +44,10 @@ class Limits:
                 line = code[code.rfind("\n", 0, found.start()) + 1 :].partition("\n")[0]
                 yield line.strip()[:120], rule["advice"]
 
-    def check_integers(self, sources: Iterable[str], libraries: Collection[str]) -> None:
-        """Logs a notice unless the code, which imports these top-level modules, cannot truncate an integer."""
-        if "numba" in libraries and "numbaNotice" in self._table:
+    def note_numba(self) -> None:
+        """Logs once how Numba differs in a task."""
+        if "numbaNotice" in self._table:
             _log_once(self._table["numbaNotice"])
-        exact = self._table.get("exactIntegers", {})
-        # Pickles name the compiled parts of modules, such as `_operator`.
-        is_known = exact and all(name in exact["modules"] or name.removeprefix("_") in exact["modules"] for name in libraries)
-        if not is_known or re.search(exact["unless"], "\n".join(sources)):
-            _log_once(_INTEGER_NOTICE)
 
     def unreadable(self, paths: Iterable[str], imports: Iterable[str]) -> str | None:
         """Describes the first file that one of the imported modules can decode here, but not in a task."""

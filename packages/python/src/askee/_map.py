@@ -75,9 +75,6 @@ def map(  # type: ignore[misc]
     `value`. A program's results come in the order in which they are accepted. Options that are left out have
     the defaults of `askee run`.
 
-    On volunteers' computers, NumPy's default integer has 32 bits and overflows silently. Write
-    `dtype=np.int64` for large counts and sums.
-
     :param program: a function of one argument, or the path or bytes of a program that was compiled for WASI
         preview 1
     :param inputs: for a function, any values; `askee.File(path)` sends a file. For a program, the standard input

@@ -6,10 +6,8 @@ The tests need the `askee` command, the extra `science` and Pillow.
 
 import importlib.metadata
 import io
-import json
 import pathlib
 import re
-import runpy
 import tempfile
 import threading
 import unittest
@@ -31,7 +29,6 @@ from sklearn.tree import DecisionTreeClassifier
 import askee
 import askee.joblib
 from askee._client.runtime import find_runtime
-from askee._limits import _log_once
 
 LOCAL = {"local": True, "compare": "off"}
 X = np.random.default_rng(0).normal(size=(60, 3))
@@ -179,33 +176,6 @@ class Learning(unittest.TestCase):
         self.assertEqual((table.value, image.value), (1, 12))
         for result in others:
             self.assertIn("The runtime cannot", result.error)
-
-    def test_int64_keeps_what_int_truncates(self):
-        types = {"a": int, "b": np.int64}
-        with self.assertWarnsRegex(UserWarning, "np.int64"):
-            results = askee.map(
-                lambda n: pd.DataFrame({"a": [n], "b": [n]}).astype(types).iloc[0].tolist(),
-                [5 * 10**9],
-                **LOCAL,
-            )
-        self.assertEqual(results.values(), [[705032704, 5 * 10**9]])
-
-    def test_each_function_that_truncates_causes_the_notice(self):
-        item = [2 * 10**9, 2 * 10**9 + 1]
-        functions = {"a compiled function": np.square, "a library's function": np.sum}
-        with tempfile.TemporaryDirectory() as folder:
-            for index, (setup, expression) in enumerate(
-                json.loads((pathlib.Path(__file__).parents[1] / "truncating.json").read_text())
-            ):
-                path = pathlib.Path(folder, f"f{index}.py")
-                path.write_text(f"{setup}\ndef f(item): return {expression}")
-                functions[path.read_text()] = runpy.run_path(str(path))["f"]
-            values = askee.map(lambda function: function(item), functions.values(), **LOCAL).values()
-            for (name, function), value in zip(functions.items(), values):
-                _log_once.cache_clear()
-                with self.subTest(name), self.assertLogs("askee.advice"):
-                    self.assertFalse(np.array_equal(value, function(item)))
-                    askee.map(function, [item], **LOCAL)
 
     def test_a_duration_can_be_an_item(self):
         self.assertEqual(askee.map(str, [np.timedelta64(7, "D")], local=True).values(), ["7 days"])

@@ -30,9 +30,9 @@ LOCAL = {"local": True, "compare_seconds": 600}
 
 
 class Sandbox(unittest.TestCase):
-    def test_an_overflow_is_flagged(self):
-        with self.assertWarnsRegex(askee.ResultDiffersWarning, "704982704.*4999950000.*int64"):
-            askee.map(lambda n: np.arange(n).sum(), [10**5], **LOCAL).values()
+    def test_a_different_value_is_flagged(self):
+        with self.assertWarnsRegex(askee.ResultDiffersWarning, "wasi"):
+            askee.map(lambda _: sys.platform, [0], **LOCAL).values()
 
     def test_a_crash_of_the_native_run_is_flagged(self):
         with self.assertWarnsRegex(askee.ResultDiffersWarning, "ended with code 3"):

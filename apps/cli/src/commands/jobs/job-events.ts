@@ -77,9 +77,7 @@ export function createTerminalContext(
         printNote(formatOtherCampaigns(event.campaigns))
     }
   }
-  // The Python package is updated separately. Its snapshots and its jobs' keys depend on the runtime that it came with.
-  const usesEarlierRuntime = process.env.ASKEE_PHRASES === '1'
-  return { emit, root: '.', usesStdio: true, usesEarlierRuntime }
+  return { emit, root: '.', usesStdio: true }
 }
 
 function formatProgress({ step, done, total }: JobProgress): string {

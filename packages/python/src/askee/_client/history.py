@@ -6,7 +6,7 @@ informs two decisions about its next one:
 
 - How many tasks it gets. Each task must first start an interpreter, so short calls are better off in few
   tasks: `record` and `useful_tasks`.
-- Whether, and in which calls, it is compared with a native run. Integers overflow sooner in the sandbox, so
+- Whether, and in which calls, it is compared with a native run. The sandbox has lower limits, so
   large inputs deserve a comparison most: `exceeds_range` and `largest`.
 
 Work is measured in fuel, the sandbox's count of executed instructions, because short tasks report no CPU
@@ -82,7 +82,7 @@ class History:
         """
         Records the scales of a round's values, and returns whether one is the largest so far at its position.
 
-        Such a value may be the first to overflow.
+        Such a value may be the first to reach a limit of the sandbox.
 
         :param values: the function's variables and sample arguments, in the same order in each round
         """

@@ -110,9 +110,8 @@ def prepare(
     job.unsent_paths.add_withheld_entries(files.withheld)
     if withheld := files.describe_withheld():
         warn_without_raising(withheld)
-    shipment.modules.check_types([*variables, *arguments[0]])
     shipment.modules.check_files([*map(str, shipment.item_files), *files])
-    shipment.modules.check_integers(names)
+    shipment.modules.check_numba()
 
     # The first and the last call stand for all, because the items of a sweep are usually in order.
     exceeds_range = history.exceeds_range([*variables, *arguments[0], *arguments[-1]])
@@ -138,7 +137,7 @@ def identify_group(items: Sequence[Item], tasks: Tasks) -> Group:
     paths = [file for file in files.values() if isinstance(file, Path)]
     return Group(
         digests=item_digests,
-        context=digest_of(setup, digest_files(files, shipment.modules.remakes_estimators)),
+        context=digest_of(setup, digest_files(files)),
         sources=[*paths, *shipment.item_files],
         function=digests.of_shared(items[0].function).hex(),
         runtime=digest_runtime(tasks.runtime),

@@ -60,6 +60,9 @@ def _portable_dtype(dtype: np.dtype) -> np.dtype | str:
     """Returns the type in which an array's bytes are sent, so that any computer can read them."""
     if dtype.char in _LONG_DOUBLES:
         return _LONG_DOUBLES[dtype.char]
+    # In the default runtime, C's long has 32 bits, and stands for what is natively int64.
+    if dtype.char == "l" and np.dtype(np.int32).char != "l":
+        return dtype.str[0] + "i8"
     if dtype.str in _EMPTY_TEXTS:
         return _EMPTY_TEXTS[dtype.str]
     return dtype

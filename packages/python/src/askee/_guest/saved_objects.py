@@ -326,7 +326,13 @@ class _SavedArray(Saved):
     def has_changed(self) -> bool:
         for start in range(0, self._view.size, _CHUNK_LENGTH):
             chunk = slice(start, start + _CHUNK_LENGTH)
-            if self._view.flat[chunk].tobytes() != self._copy.flat[chunk].tobytes():
+            present, saved = self._view.flat[chunk], self._copy.flat[chunk]
+            # The runtime refuses the bytes of `np.intp`. Those of floats also compare NaN.
+            if (
+                (present != saved).any()
+                if present.dtype.char == "l"
+                else present.tobytes() != saved.tobytes()
+            ):
                 return True
         return False
 

@@ -12,7 +12,6 @@ from __future__ import annotations
 
 import ast
 import contextlib
-import itertools
 import time
 from collections.abc import Callable, Iterable, Iterator
 
@@ -32,8 +31,6 @@ _LOCAL_TIME = {
 }
 #: Functions and keywords that take a seed.
 _SEEDING = ("seed", "default_rng", "Random", "RandomState", "SeedSequence", "random_state")
-#: Of a larger dict, only this many values are searched for a dtype.
-_MAX_SEARCHED_VALUES = 1000
 
 
 def advise_on_time(tree: ast.AST, user: str) -> Iterator[str]:
@@ -53,7 +50,7 @@ def advise_on_time(tree: ast.AST, user: str) -> Iterator[str]:
 
 
 def advise_on_pitfalls(tree: ast.AST, user: str, limits: Limits) -> Iterator[str]:
-    """Yields advice for each text pattern of `limits` that the code matches, such as `dtype=int`."""
+    """Yields advice for each text pattern of `limits` that the code matches, such as `pickle.dump`."""
     # Generated formulas can be nested too deeply to unparse.
     with contextlib.suppress(RecursionError):
         for line, advice in limits.pitfalls(ast.unparse(tree)):
@@ -80,20 +77,6 @@ def advise_on_methods(
             yield f"{user} needs {package}, which the volunteers' Python does not have. {alternative}"
 
 
-def advise_on_dtypes(values: Iterable[object], imports: Iterable[str], limits: Limits) -> Iterator[str]:
-    """
-    Yields advice if a variable or argument may be the dtype `int`, which the source text does not show.
-
-    :param values: the values of the function's variables and arguments
-    :param imports: the names of the modules that it imports
-    """
-    uses_arrays = any(name.startswith(("numpy", "pandas")) for name in imports)
-    if uses_arrays and any(map(_holds_int_type, values)):
-        # The table is searched by source text, so pass it a text that has this pitfall.
-        for _, advice in limits.pitfalls("dtype=int"):
-            yield f"the function gets `int`, perhaps as a dtype. {advice}"
-
-
 def _find_local_time_call(calls: Iterable[ast.Call]) -> str | None:
     """Returns the name of a function that is called without a time zone."""
     for call in calls:
@@ -118,9 +101,3 @@ def _rounds_time_to_seconds(call: ast.Call) -> bool:
 def _method_name(call: ast.Call) -> str:
     """Returns `f` for `a.f()`, and an empty string for any other call."""
     return call.func.attr if isinstance(call.func, ast.Attribute) else ""
-
-
-def _holds_int_type(value: object) -> bool:
-    if isinstance(value, dict):
-        return any(entry is int for entry in itertools.islice(value.values(), _MAX_SEARCHED_VALUES))
-    return value is int

@@ -52,8 +52,6 @@ def reduce_sklearn(value: object, modules: Modules, stated: frozenset[str]) -> R
     # Parameters describe only an unfitted estimator. Anything else is pickled as usual, and may work.
     if not is_a(value, "sklearn.base", "BaseEstimator") or _is_fitted(value):
         return None
-    # `digest_files` includes this flag in the digest that decides whether earlier results are reused.
-    modules.remakes_estimators = True
     return _reduce_to_parameters(value, stated)
 
 

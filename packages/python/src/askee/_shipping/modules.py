@@ -29,7 +29,7 @@ from typing import Any, NamedTuple, Protocol
 from .._errors import AskeeError
 from .._limits import Limits, warn_without_raising
 from .clock import reads_clock
-from .code_advice import advise_on_dtypes, advise_on_methods, advise_on_pitfalls, advise_on_time
+from .code_advice import advise_on_methods, advise_on_pitfalls, advise_on_time
 from .edited_modules import describe_rewritten_packages, refuse_edited
 from .fallbacks import find_fallbacks
 from .local_packages import (
@@ -96,8 +96,6 @@ class Modules:
         self.imports: set[str] = set()
         #: Whether the code seems to read the date or time. The pickler sets this too.
         self.reads_clock = False
-        #: Whether an estimator of another version of scikit-learn is sent by its parameters.
-        self.remakes_estimators = False
         #: The attributes that the code reads by a literal name, as in `getattr(config, "N")`.
         self.looked_up: set[str] = set()
         self.limits = Limits(runtime.limits)
@@ -209,24 +207,10 @@ class Modules:
         for warning in (*self._packages.warnings(), *describe_rewritten_packages(self._packages.files)):
             warn_without_raising(warning)
 
-    def check_types(self, values: Iterable[object]) -> None:
-        """Warns if one of the function's variables or arguments may be the dtype `int`."""
-        for advice in advise_on_dtypes(values, self.imports, self.limits):
-            warn_without_raising(advice)
-
-    def check_integers(self, names: Iterable[str]) -> None:
-        """Logs a notice if the pickled code, which uses `names`, or an own module may truncate integers."""
-        own_sources = {
-            path: source
-            for path, source in self.files.items()
-            if isinstance(source, bytes) and path not in self._packages.rewritten
-        }
-        own_tops = {top_of(module_name_of(path)) for path in own_sources}
-        imported_tops = set(map(top_of, self.imports)) | self._packages.libraries
-        sent_tops = {*self._packages.tops, *own_tops}
-        runtime_libraries = imported_tops - {*_BUILT_IN, *sent_tops}
-        texts = [source.decode(errors="replace") for source in own_sources.values()]
-        self.limits.check_integers([*names, *texts], runtime_libraries)
+    def check_numba(self) -> None:
+        """Logs a notice if the code or a sent package imports Numba."""
+        if "numba" in {*map(top_of, self.imports), *self._packages.libraries}:
+            self.limits.note_numba()
 
     def check_files(self, paths: Iterable[str]) -> None:
         """

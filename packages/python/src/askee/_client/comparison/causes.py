@@ -1,19 +1,12 @@
-"""
-Explains why a result in the sandbox (`remote`) differs from that of the researcher's own Python (`native`).
-
-`likely_cause` names the cause if the two values show it. Otherwise `suggest_checks` guesses what to check.
-"""
+"""Suggests why a result in the sandbox (`remote`) differs from that of the researcher's Python (`native`)."""
 
 from __future__ import annotations
 
 import datetime
-import numbers
-import sys
-from typing import NamedTuple, cast
+from typing import NamedTuple
 
 from .difference import Difference
 
-_OVERFLOW = "NumPy's default integer has 32 bits in the sandbox, and overflows silently. Write dtype=np.int64"
 _TIME_ZONE = "the sandbox's time zone is UTC. Name the zone"
 
 
@@ -52,11 +45,6 @@ _CLUES = (
 )
 
 
-def likely_cause(difference: Difference) -> str | None:
-    """Returns the cause with its remedy, if the two values show it."""
-    return _OVERFLOW if _are_equal_in_32_bits(difference.remote, difference.native) else None
-
-
 def suggest_checks(difference: Difference, names: frozenset[str], is_tiny: bool) -> str:
     """
     Returns what the researcher can check, for a difference whose cause is not known.
@@ -66,10 +54,7 @@ def suggest_checks(difference: Difference, names: frozenset[str], is_tiny: bool)
     :param names: the names that the function's code uses
     :param is_tiny: whether both numbers are close to 0
     """
-    suggestions = [_best_guess(difference, names, is_tiny)]
-    if _may_be_overflow(difference, names):
-        suggestions.append(_OVERFLOW)
-    return f"The cause is not known. To check: {'; '.join(suggestions)}"
+    return f"The cause is not known. To check: {_best_guess(difference, names, is_tiny)}"
 
 
 def _best_guess(difference: Difference, names: frozenset[str], is_tiny: bool) -> str:
@@ -81,23 +66,3 @@ def _best_guess(difference: Difference, names: frozenset[str], is_tiny: bool) ->
         if names & clue.names:
             return clue.cause
     return "`askee runtime` lists the versions of the sandbox's packages"
-
-
-def _may_be_overflow(difference: Difference, names: frozenset[str]) -> bool:
-    """Whether the native number exceeds 32 bits, and NumPy may have computed it."""
-    remote, native = difference.remote, difference.native
-    if not (_is_number(remote) and _is_number(native) and isinstance(native, numbers.Real)):
-        return False
-    # A function may import these itself, so that only its native run has loaded them.
-    uses_numpy = "numpy" in sys.modules or not names.isdisjoint(("numpy", "pandas", "scipy", "sklearn"))
-    return uses_numpy and abs(cast(float, native)) >= 2**31
-
-
-def _is_number(value: object) -> bool:
-    return isinstance(value, numbers.Number) and not isinstance(value, bool)
-
-
-def _are_equal_in_32_bits(remote: object, native: object) -> bool:
-    if not (isinstance(remote, numbers.Integral) and isinstance(native, numbers.Integral)):
-        return False
-    return (int(native) - int(remote)) % 2**32 == 0

@@ -31,7 +31,7 @@ from ..._shipping.files import Files, named_paths
 from ..._shipping.shipment import Parcel
 from ..answers import printable, read_answers
 from ..runtime import CODE_FOLDER
-from .causes import likely_cause, suggest_checks
+from .causes import suggest_checks
 from .difference import Difference, judge
 from .fork import Fork
 from .native_run import NativeRun, find_neighbors
@@ -190,14 +190,14 @@ class Sample:
 
     def _explain(self, result: Result, verdict: Verdict, difference: Difference) -> str:
         """Returns what follows the description of a difference, with a leading space. It may be empty."""
-        cause = self._find_cause(result, verdict, difference)
+        cause = self._find_cause(result, verdict)
         if cause is not None:
             return f" Likely cause: {cause}"
         if _has_returned(result):
             return f" {suggest_checks(difference, self._parcel.names, verdict.get('isTiny', False))}"
         return ""
 
-    def _find_cause(self, result: Result, verdict: Verdict, difference: Difference) -> str | None:
+    def _find_cause(self, result: Result, verdict: Verdict) -> str | None:
         """Returns the cause of the verdict "different", if it is known. This may take another native run."""
         if result.index in self._comparison.unsent:
             return self._comparison.unsent[result.index]
@@ -208,7 +208,7 @@ class Sample:
         # The plain process exists, because only a verdict with a reseeded run can be "different".
         if result.index in self._new_processes["plain"].crashes:
             return _CRASH_CAUSE
-        return likely_cause(difference)
+        return None
 
     def _agrees_without_fma(self, result: Result, verdict: Verdict) -> bool:
         if env := verdict.get("withoutFma"):

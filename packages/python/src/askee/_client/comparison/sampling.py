@@ -208,7 +208,7 @@ def _choose_calls(arguments: Sequence[Sequence[object]], fractions: Sequence[flo
     last = len(arguments) - 1
     # Each fraction selects the nearest call: 0 the first one, and 1 the last.
     positions = [int(fraction * last + 0.5) for fraction in fractions]
-    # The call with the largest value is the most likely to overflow.
+    # The call with the largest value is the most likely to reach a limit of the sandbox.
     positions.append(largest(arguments, positions))
     return list(dict.fromkeys(positions))
 

@@ -23,7 +23,7 @@ from ..._shipping.pickler import CallPickler
 from ..._shipping.shipment import Call, Shipment
 from ..._shipping.source import Source
 from ..runtime import Runtime
-from .generation import identify_guest, identify_remade_estimators
+from .generation import GENERATION
 
 #: The types whose values contain no other objects.
 _ATOMS = (int, float, bool, str, bytes, type(None))
@@ -42,23 +42,14 @@ def digest_of(*parts: object) -> str:
     return hashlib.sha256(ascii(parts).encode()).hexdigest()[:32]
 
 
-def digest_files(files: Files, remakes_estimators: bool = False) -> str:
-    """
-    Returns the digest of the files' paths and contents.
-
-    :param remakes_estimators: whether a call has an estimator of another version of scikit-learn than the
-        runtime's. Version 0.6.0 sent one more file for such a call. That file's path and digest are still
-        added, so that jobs of 0.6.0 can be continued
-    """
-    digests = {path: digest_content(source) for path, source in files.items()}
-    if remakes_estimators:
-        digests.update(identify_remade_estimators())
-    return digest_of(sorted(digests.items()))
+def digest_files(files: Files) -> str:
+    """Returns the digest of the files' paths and contents."""
+    return digest_of(sorted((path, digest_content(source)) for path, source in files.items()))
 
 
 def digest_runtime(runtime: Runtime, with_paths: bool = True) -> str:
     """
-    Returns the digest of the interpreter, its library and the generation of Askee's code in the sandbox.
+    Returns the generation of Askee's code in the sandbox, and the digest of the interpreter and its library.
 
     The generation is a number that is raised whenever a change to that code can alter results.
 
@@ -71,7 +62,7 @@ def digest_runtime(runtime: Runtime, with_paths: bool = True) -> str:
     else:
         # The default runtime is pinned, and the name of its snapshots' folder has its version.
         content = Path(runtime.snapshots or "").name
-    return digest_of(content, runtime.args, runtime.env, runtime.packages, identify_guest())
+    return f"{GENERATION}_{digest_of(content, runtime.args, runtime.env, runtime.packages)}"
 
 
 @functools.cache

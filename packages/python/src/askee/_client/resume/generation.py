@@ -6,24 +6,18 @@ A call's key covers that generation instead of the code's bytes, so that an upda
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 #: Raise it if a change to the code in the sandbox can alter a finished result.
-GENERATION = 2
-
-#: The keys of 0.6.0 covered the digest of its code in the sandbox, and for some calls that of its file
-#: `_remake.py`. Generation 2 repeats both digests, so that its keys equal those of 0.6.0.
-_DIGEST_OF_0_6_0 = "077738bb8b470ddaee1d7957654c7ab7"
-_REMAKE_DIGEST_OF_0_6_0 = "fdfc5f5d9653c6697d35957c96e971c75aac73bdff73bd2644c2b1a261940400"
+GENERATION = 3
 
 
-def identify_guest() -> str:
-    """Returns what stands for the code in the sandbox in the name of a job."""
-    return _DIGEST_OF_0_6_0 if GENERATION == 2 else f"generation {GENERATION}"
-
-
-def identify_remade_estimators() -> dict[str, str]:
-    """
-    Returns the path and the digest of a file that the key of some calls must still cover.
-
-    0.6.0 sent it among the user's files if a call had an estimator of another version of scikit-learn.
-    """
-    return {".askee/askee/_remake.py": _REMAKE_DIGEST_OF_0_6_0}
+def explain_change(earlier_runtimes: Collection[str]) -> str:
+    """Returns why a job is not continued, given the results of `digest_runtime` with which it was sent."""
+    # The first two generations had no number before their digest.
+    if any("_" in runtime for runtime in earlier_runtimes):
+        return "Askee or its Python runtime has changed"
+    return (
+        "up to Askee 0.7.0, NumPy's integers and sys.maxsize had 32 bits in a task, "
+        "so the earlier job's results may be wrong"
+    )

@@ -274,15 +274,15 @@ class Ledgers:
             # Another process may have appended its claim first.
             return self._owner_of(ledger) == self._process.token
 
-    def has_runtime_changed(self, work: str) -> bool:
+    def list_other_runtimes(self, work: str) -> set[str]:
         """
-        Whether earlier processes have sent this work only with other runtimes.
+        Returns the runtimes with which earlier processes have sent this work, unless its own is among them.
 
         Asking forgets those runtimes, so that a loop of jobs reports the change only once.
         """
         digest, _, runtime = work.partition(".")
-        earlier_runtimes = self._runtimes.pop(digest, None)
-        return earlier_runtimes is not None and runtime not in earlier_runtimes
+        earlier_runtimes = self._runtimes.pop(digest, set())
+        return set() if runtime in earlier_runtimes else earlier_runtimes
 
     def _rank_candidates(self, work: str, keys: Collection[str]) -> list[Ledger]:
         """Returns the unclaimed jobs that have any of these items, the best match first."""

@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 from ..._agent import Agent
 from .earlier_job import EarlierJob
+from .generation import explain_change
 from .ledger import open_ledgers
 
 #: The search gives up after so many jobs that do not fit, since all jobs of a loop may share an item.
@@ -102,11 +103,8 @@ class JobSearch:
             return Obstacle(
                 f"job {job.id[:12]} also has items that this run lacks, and stays as it is", job.series
             )
-        if open_ledgers().has_runtime_changed(work):
-            return Obstacle(
-                "Askee or its Python runtime has changed. "
-                "`askee jobs` shows whether the earlier job still runs"
-            )
+        if runtimes := open_ledgers().list_other_runtimes(work):
+            return Obstacle(f"{explain_change(runtimes)}. `askee jobs` shows whether that job still runs")
         return None
 
 

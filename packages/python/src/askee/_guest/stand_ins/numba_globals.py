@@ -5,7 +5,7 @@ Compiled code differs from interpreted code in three ways, which would change it
 
 - Its globals keep the values that they had when it was compiled.
 - It draws from Numba's own random generators, even where it calls `random` or `np.random`.
-- Its integers are *wide*: they have 64 bits, whereas NumPy's default in a task has 32.
+- Its integers are *wide*: they have 64 bits, even if they come from an array of a smaller type.
 
 `freeze` imitates compiling. It returns a copy of the function with a snapshot of its globals, in which `np`,
 `random` and their functions are replaced. In this module, "compiled code" means such a copy.
@@ -27,8 +27,8 @@ from .numba_integers import widen, with_wide_integers
 
 #: The name of a global that only frozen functions have.
 _FROZEN_MARKER = "__frozen__"
-#: NumPy's functions that create arrays, each with the position of its argument `dtype`.
-_DTYPE_POSITIONS = {"arange": 3, "array": 1, "full": 2, "zeros": 1, "ones": 1, "empty": 1}
+#: NumPy's functions that create arrays.
+_ARRAY_FUNCTIONS = ("arange", "array", "full", "zeros", "ones", "empty")
 
 
 class _Random(random.Random):
@@ -161,15 +161,13 @@ def _replacements() -> dict[int, object]:
 
     The key is the `id` of the original, since a global may hold it under any name, as in `import numpy as n`.
     """
-    array_functions = {
-        name: with_wide_integers(getattr(np, name), position) for name, position in _DTYPE_POSITIONS.items()
-    }
+    array_functions = {name: with_wide_integers(getattr(np, name)) for name in _ARRAY_FUNCTIONS}
     numpy_draws = _numpy_draws()
     python_draws = {
         name: getattr(GENERATORS.python, name) for name in random.__all__ if hasattr(GENERATORS.python, name)
     }
     numpy_random = _Module(np.random, **numpy_draws)
-    numpy = _Module(np, random=numpy_random, int_=np.int64, intp=np.int64, **array_functions)
+    numpy = _Module(np, random=numpy_random, intp=np.int64, **array_functions)
     return {
         id(np): numpy,
         id(np.random): numpy_random,
@@ -187,7 +185,7 @@ def _numpy_draws() -> dict[str, object]:
     draws = {name: getattr(generator, name) for name in dir(generator) if not name.startswith("_")}
     # These two aliases exist only in the module, and not on a generator.
     draws["ranf"] = draws["sample"] = generator.random_sample
-    draws["randint"] = with_wide_integers(generator.randint, dtype_position=3)
+    draws["randint"] = with_wide_integers(generator.randint)
     return draws
 
 

@@ -2,7 +2,7 @@
 Imitates Numba's 64-bit integer arithmetic in the functions that it would compile.
 
 A task has no Numba, and runs these functions as plain Python. But NumPy computes in the type of an array's
-elements, and in a task its default integer has 32 bits. Either would overflow where compiled code does not.
+elements, which may overflow where compiled code does not.
 So `widen` converts *narrow* integers, of fewer than 64 bits, on their way into such a function, and `unbox`
 converts the result on its way out. An array is not copied, since the function may write to it.
 """
@@ -48,23 +48,9 @@ def widen(value: Operand) -> Operand:
     return value.view(_NarrowArray) if is_array else np.int64(value)
 
 
-def with_wide_integers(create: Callable[..., Operand], dtype_position: int) -> Callable[..., Operand]:
-    """
-    Wraps a function such as `np.arange`, so that its integers have 64 bits unless the caller gives a dtype.
-
-    :param dtype_position: the index of `dtype` among the function's positional arguments
-    """
-
-    def wrapper(*args: object, **kwargs: object) -> Operand:
-        created = create(*args, **kwargs)
-        has_dtype = len(args) > dtype_position or "dtype" in kwargs
-        if not has_dtype and getattr(created, "dtype", None) == np.int_:
-            # `np.arange(3)` has NumPy's default integer, `np.int_`, where Numba would choose `int64`.
-            return created.astype(np.int64)
-        # `np.zeros(3, np.int8)` keeps its dtype, and only the elements that are read from it are widened.
-        return widen(created)
-
-    return wrapper
+def with_wide_integers(create: Callable[..., Operand]) -> Callable[..., Operand]:
+    """Wraps a function such as `np.zeros`. Its array keeps its dtype, but its elements are read widened."""
+    return lambda *args, **options: widen(create(*args, **options))
 
 
 def unbox(value: Operand, function_name: str) -> Operand:

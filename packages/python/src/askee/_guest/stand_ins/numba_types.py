@@ -168,9 +168,6 @@ def select_signature(signatures: list[Signature], args: Sequence[Operand]) -> Si
 
 
 def _dtype_of(value: Operand) -> DType:
-    if type(value) is int:
-        # NumPy's default integer has only 32 bits in a task.
-        return np.dtype(np.int64)
     return getattr(value, "dtype", None) or np.asarray(value).dtype
 
 

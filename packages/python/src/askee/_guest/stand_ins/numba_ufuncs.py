@@ -52,10 +52,10 @@ class Ufunc(Shared):
                 # a series with the same index. `_constructor` is pandas' name for the class of such a result.
                 values = self(*map(np.asarray, args), out=out)
                 return argument._constructor(values, *argument.axes)
-        arrays = [_as_array(argument) for argument in args]
+        arrays = [np.asarray(argument) for argument in args]
         if out is not None:
             # As with NumPy's ufuncs, `out=` is the same as a further argument after the inputs.
-            arrays.append(_as_array(out))
+            arrays.append(np.asarray(out))
         if self._layout is None:
             return self._map_elements(arrays)
         return self._map_blocks(arrays, _Layout(self._layout))
@@ -170,15 +170,8 @@ def _broadcast(array: Array, shape: _Shape) -> Array:
     return array if array.shape == shape else np.broadcast_to(array, shape)
 
 
-def _as_array(value: Operand) -> Array:
-    # NumPy's default integer has only 32 bits in a task.
-    return np.asarray(value, np.int64 if type(value) is int else None)
-
-
 def _collect(values: list[Operand], dtype: DType | None) -> Array:
-    """Returns the kernel's results as an array. Without a declared dtype, integers get 64 bits."""
-    if dtype is None and values and all(type(value) is int for value in values):
-        dtype = np.int64
+    """Returns the kernel's results as an array."""
     if dtype is None:
         return np.array(values)
     return np.array(values, object).astype(dtype)

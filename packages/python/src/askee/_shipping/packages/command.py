@@ -43,8 +43,6 @@ class Answer(TypedDict):
     rewritten: list[tuple[str, str]]
     #: For each import of the request, None or the message of `Unavailable`.
     problems: list[str | None]
-    #: The runtime's packages that the sent ones may import.
-    libraries: list[str]
     summary: str | None
     warnings: list[str]
 
@@ -58,7 +56,6 @@ def main() -> None:
         files=[(path, str(file)) for path, file in sorted(packages.files.items())],
         rewritten=[(path, base64.b64encode(source).decode()) for path, source in packages.rewritten.items()],
         problems=problems,
-        libraries=sorted(packages.libraries),
         summary=packages.summary(),
         warnings=packages.warnings(),
     )

@@ -1,0 +1,31 @@
+/* Decides what the names of types mean. "int32" and "i4" are C's int, which wraps as it does natively. */
+
+WRAP(int, PyArray_TypestrConvert, int size, int kind) {
+  int number = __real_PyArray_TypestrConvert(size, kind);
+  return number == LONG ? INT : number == ULONG ? UINT : number;
+}
+
+/* Every NumPy reads this as int32. Here it keeps an array narrow when it is pickled. */
+static const char PICKLED_NARROW_NAME[] = "i04";
+
+WRAP(Object *, arraydescr_reduce, Descr *self, Object *args) {
+  Object *reduced = __real_arraydescr_reduce(self, args);
+  if (reduced && self->number == LONG)
+    PyTuple_SetItem(PyTuple_GetItem(reduced, 1), 0, PyUnicode_FromString(PICKLED_NARROW_NAME));
+  return reduced;
+}
+
+/* Positive inside compiled functions that need "long" to mean int64, or `int` to mean the narrow type. */
+static int needs_wide_long, needs_narrow_int;
+
+WRAP(Descr *, _convert_from_any, Object *object, int align) {
+  if (object == (Object *)int_type) return descr(needs_narrow_int ? LONG : INT64);
+  Descr *found = __real__convert_from_any(object, align);
+  if (!found || object->type != str_type || found->byte_order == '>') return found;
+  if (found->number == INT && strcmp(PyUnicode_AsUTF8(object), PICKLED_NARROW_NAME) == 0) return descr(LONG);
+  if (found->number != LONG && found->number != ULONG) return found;
+  /* NumPy's Python functions, such as np.ones, pass on the name that they were given. */
+  int is_passed_on = author_of(_PyEval_GetFrame()) == NUMPY && author_outside_numpy() == RESEARCHER;
+  if (!needs_wide_long && !is_passed_on && !is_used_by_researcher(object)) return found;
+  return descr(found->number == LONG ? INT64 : UINT64);
+}
