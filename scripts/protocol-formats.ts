@@ -43,7 +43,6 @@ import * as root from '../packages/keys/src/owner-root/documents.ts'
 import * as checkpoint from '../packages/keys/src/sessions/checkpoint.ts'
 import * as sessions from '../packages/keys/src/sessions/sessions.ts'
 import { PIECE_PROTOCOL_LIMITS } from '../packages/network/src/blocks/piece-protocol.ts'
-import { getBlockProtocol } from '../packages/network/src/blocks/protocol.ts'
 import { CONNECTION_PROTOCOL_LIMITS } from '../packages/network/src/connections/protocols.ts'
 import { PORT_LIMITS } from '../packages/network/src/partners/port-protocol.ts'
 import { PATH_LIMITS } from '../packages/network/src/reach/path-diagnosis.ts'
@@ -70,7 +69,6 @@ export type DocumentFormat = readonly [name: string, signer: string, maxBytes: n
 const EMPTY_MAP = z.strictObject({})
 const NOTHING = 'no bytes'
 const TERMS_PREFIX = "the first 16 bytes of the consent manifest's SHA-256"
-const BLOCK_REQUEST = "the block's SHA-256, u32 offset"
 
 function compute(key: keyof typeof COMPUTE_PROTOCOL_IDS, request: Body, answer: Body): RequestFormat {
   return [COMPUTE_PROTOCOL_IDS[key].replace('/askee/', ''), PROTOCOL_LIMITS[key], request, answer]
@@ -79,33 +77,27 @@ function compute(key: keyof typeof COMPUTE_PROTOCOL_IDS, request: Body, answer: 
 /** The requests, by the name of their table in docs/reference/protocol/requests.md. */
 export const REQUESTS: Readonly<Record<string, readonly RequestFormat[]>> = {
   campaigns: [
-    compute('campaigns', m.campaignListRequestSchema, m.campaignListSchema),
-    compute('apply', admission.applicationSchema, admission.applicationResponseSchema),
-    compute('applyForStanding', admission.standingApplicationSchema, admission.standingResponseSchema),
+    compute('applyForStanding', admission.applicationSchema, admission.applicationResponseSchema),
     compute('admissionNotice', admission.admissionNoticeSchema, EMPTY_MAP),
   ],
   offers: [
-    compute('offer', m.offerSchema, EMPTY_MAP),
-    compute('featuredOffer', m.offerWithFeaturesSchema, m.offerResponseSchema),
+    compute('offer', m.offerSchema, m.offerResponseSchema),
     compute('paused', m.pausedNoticeSchema, EMPTY_MAP),
     compute('claims', m.softwareClaimsRequestSchema, 'signed claims'),
   ],
   assignments: [
     compute('assign', m.assignmentMessageSchema, m.assignmentResponseSchema),
-    compute('savedAssign', m.legacyCheckpointAssignmentSchema, m.assignmentResponseSchema),
     compute('resumeAssign', m.agreedCheckpointAssignmentSchema, m.assignmentResponseSchema),
     compute('recall', m.recallRequestSchema, EMPTY_MAP),
   ],
   heartbeats: [
     compute('heartbeat', m.heartbeatSchema, m.leasesToDropSchema),
-    compute('frozen', m.heartbeatSchema, m.leasesToDropSchema),
     compute('pacedHeartbeat', m.pacedHeartbeatSchema, m.pacedHeartbeatResponseSchema),
     compute('bufferedHeartbeat', m.bufferedHeartbeatSchema, m.bufferedHeartbeatResponseSchema),
   ],
   progress: [
     compute('progress', m.progressReportSchema, m.progressResponseSchema),
     compute('handover', m.progressReportSchema, m.progressResponseSchema),
-    compute('checkpoint', m.checkpointSchema, EMPTY_MAP),
     compute('lostWork', m.lostWorkReportSchema, EMPTY_MAP),
     compute('campaignStatus', status.campaignStatusRequestSchema, status.campaignStatusSchema),
   ],
@@ -117,7 +109,6 @@ export const REQUESTS: Readonly<Record<string, readonly RequestFormat[]>> = {
   ],
   sources: [
     compute('prefetch', m.prefetchNoticeSchema, EMPTY_MAP),
-    compute('sources', image.imageSourcesRequestSchema, image.imageSourcesResponseSchema),
     compute('directedSources', image.imageSourcesRequestSchema, image.directedSourcesResponseSchema),
     compute('programSources', image.imageSourcesRequestSchema, image.directedSourcesResponseSchema),
     compute('chunks', image.imageChunksRequestSchema, image.imageChunksResponseSchema),
@@ -125,16 +116,9 @@ export const REQUESTS: Readonly<Record<string, readonly RequestFormat[]>> = {
   ],
   blocks: [
     [
-      'block/1',
-      getBlockProtocol(false).limits,
-      BLOCK_REQUEST,
-      'u32 size of the block, then up to 1 MiB of it',
-    ],
-    ['block/2', getBlockProtocol(true).limits, BLOCK_REQUEST, 'the same as a Zstandard frame'],
-    [
       'block/3',
       PIECE_PROTOCOL_LIMITS,
-      `${BLOCK_REQUEST}, u32 length up to 1 MiB, u8 flags`,
+      "the block's SHA-256, u32 offset, u32 length up to 1 MiB, u8 flags",
       'u32 size of the block, u32 time of sending, u8 flags, the piece',
     ],
   ],

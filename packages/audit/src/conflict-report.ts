@@ -5,7 +5,7 @@ const RIVAL_PREFIX = 'rival '
 
 /**
  * Signs a node's report that another computer uses its identity with the log `rival`. The node's own log is `name`.
- * The report is a checkpoint of no entries, so it contradicts no history, and earlier releases ignore it.
+ * The report is a checkpoint of no entries, so it contradicts no history.
  */
 export function signConflictReport(signer: NoteSigner, log: AuditLog, name: string, rival: string): string {
   return signCheckpoint(signer, { log: name, size: 0, root: log.root(0), extensions: [RIVAL_PREFIX + rival] })

@@ -201,7 +201,7 @@ describe('impostor detection by markers', () => {
     expect(asked).toBeLessThanOrEqual(8)
   })
 
-  it('BEH-5 detects an impostor that poses as an older agent without markers', async () => {
+  it('BEH-5 detects an impostor that poses as an agent without markers', async () => {
     await becomePartners()
     const thief = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
     const session = openMarkerTestSession(thief, bob, time, { isMutual: false })

@@ -92,7 +92,7 @@ describe.each([
     expect(observer.markers.partners()).toMatchObject([{ alarm: { cause: 'impostor' } }])
   })
 
-  it('BEH-7 presents one outdated token at most, because 0.6.0 forgives no more', async () => {
+  it('BEH-7 presents one outdated token at most', async () => {
     const restored = await restore(backups.after)
     const header = { kind: FRAME_KINDS.request, seq: 1, ts: time.now(), checkpoint: false }
     const content = { typ: 'test', checkpoint: undefined, body: utf8('') }
@@ -116,11 +116,11 @@ describe('a stored alarm', () => {
     expect(await start('copy', new Uint8Array(32))).toBe('copy')
   })
 
-  it('BEH-7 ends at an update if 0.6.0 has since accepted the suspect', async () => {
+  it('BEH-7 ends at an update if the suspect was accepted since', async () => {
     expect(await start('impostor', undefined, 3)).toBeUndefined()
   })
 
-  it('BEH-7 survives an update from 0.6.0, unless a restore may have caused it', async () => {
+  it('BEH-7 survives the migration of a file without a seed, unless a restore may have caused it', async () => {
     expect([await start('impostor', undefined), await start('copy', undefined)]).toEqual([
       'impostor',
       undefined,

@@ -55,7 +55,7 @@ describe('impostor detection in real sessions', () => {
     }
   })
 
-  it('BEH-1 interoperates with older agents, whichever side opens the session', async () => {
+  it('BEH-1 interoperates with agents without markers, whichever side opens the session', async () => {
     const mesh = createSessionTestNetwork()
     const [[alice, markers], older] = [await nodeWithMarkers(mesh), await mesh.node()]
     registerEchoHandler(alice)

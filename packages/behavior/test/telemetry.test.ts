@@ -310,7 +310,7 @@ describe('reading access logs from a folder', () => {
     expect(await readNext()).toMatchObject({ damages: [], earlierDamages: [{ count: 1 }] })
   })
 
-  it('MON-4 resumes from a read position that 0.6.0 saved', async () => {
+  it('MON-4 resumes from a read position in an earlier format', async () => {
     writeFileSync(path('a.jsonl'), `${line('one')}\n`)
     await readNext()
     files = files.map(({ tail: _tail, invalid: _invalid, ...released }) => released)

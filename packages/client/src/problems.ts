@@ -20,6 +20,7 @@ const CAUSES = {
   browser: /^fault\/browser-limit$/,
   proofs: /^proofs\//,
   outdated: /^compute\/(needs|claims)$/,
+  'project-outdated': /^compute\/project-outdated$/,
   clock:
     /^(compute\/future|consent\/not-yet-valid|(envelope|session)\/(future|stale)|keys\/(clock-skew|bundle-expired))$/,
   /** A refusal carries the other computer's code, so the texts of the key errors blame neither side. */

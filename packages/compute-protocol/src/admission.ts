@@ -4,7 +4,7 @@ import type { Identity } from '@askee/keys'
 import { z } from 'zod'
 import { campaignIdField, digestField, nodeIdField } from './fields.ts'
 import { type Manifest, type SignedManifest, signManifest } from './manifest.ts'
-import { campaignListSchema } from './messages.ts'
+import { MAX_HEARTBEAT_INTERVAL, MAX_LISTED_CAMPAIGNS, signedManifestField } from './messages.ts'
 import { MAX_BATCH_ENTRIES } from './names.ts'
 
 /** Who may take part in a campaign. A volunteer that the researcher approved may do so in every mode. */
@@ -55,19 +55,13 @@ const MAX_CERTIFICATE_LENGTH = 8192
 
 /** A volunteer's request for the campaigns that it may work for, with its credentials. */
 export const applicationSchema = z.strictObject({
-  v: z.literal(2),
+  v: z.literal(3),
   name: z.string().min(1).max(MAX_NAME_LENGTH).nullable(),
   invitations: z
     .array(z.strictObject({ key: digestField, proof: digestField }))
     .max(MAX_PRESENTED_INVITATIONS),
   /** The volunteer's certificate chain from its fleet, in PEM. */
   certificate: z.string().max(MAX_CERTIFICATE_LENGTH).nullable(),
-})
-export type Application = z.output<typeof applicationSchema>
-export const applicationResponseSchema = campaignListSchema.extend({ status: statusSchema })
-
-export const standingApplicationSchema = applicationSchema.extend({
-  v: z.literal(3),
   /** The announcement that the volunteer's personality signed for this requester. */
   personality: z.custom<Uint8Array>((value) => value instanceof Uint8Array).nullable(),
   /** A random name of the volunteer's process, which distinguishes copies of one node. */
@@ -75,8 +69,12 @@ export const standingApplicationSchema = applicationSchema.extend({
   /** Whether the volunteer has stopped itself, because its data was copied or rolled back. */
   isStopped: z.boolean(),
 })
-export type StandingApplication = z.output<typeof standingApplicationSchema>
-export const standingResponseSchema = applicationResponseSchema.extend({
+export type Application = z.output<typeof applicationSchema>
+export const applicationResponseSchema = z.strictObject({
+  manifests: z.array(signedManifestField).max(MAX_LISTED_CAMPAIGNS),
+  /** Offers that follow an announcement are to be spread over this time. */
+  spread: z.number().int().min(0).max(MAX_HEARTBEAT_INTERVAL),
+  status: statusSchema,
   standing: standingSchema,
   inherited: totalsSchema.nullable(),
 })
@@ -110,8 +108,7 @@ const BEACON_LIFETIME = 10 * MINUTE
 
 /**
  * Signs the announcement that replaces a private campaign's manifest in gossip. It tells volunteers to ask for their campaigns,
- * and reveals nothing about the work. It is a manifest of version 1, so that every release forwards it, and older volunteers
- * report that the project has work that they cannot take.
+ * and reveals nothing about the work.
  */
 export function signBeacon(identity: Identity, random: Random, now: Timestamp): SignedManifest {
   const created = Math.floor(now)

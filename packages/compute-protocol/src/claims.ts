@@ -27,6 +27,13 @@ export function signSoftwareClaims(
   return signDocument(identity, DOMAIN, { v: 1, ...claims })
 }
 
+/** @throws AskeeError `compute/claims` if the claims answer another challenge, `codec/*`, `signature/*` */
+export function readSoftwareClaims(bytes: Uint8Array, signer: NodeId, challenge: Uint8Array): SoftwareClaims {
+  const claims = verifyDocument(bytes, DOMAIN, claimsSchema, { maxBytes: MAX_CLAIMS_BYTES, signer }).value
+  if (!bytesEqual(claims.challenge, challenge)) refuse('the computer gave an old answer')
+  return claims
+}
+
 /**
  * Checks that a node claims native containment, at least the expected version, and the engine that it offered.
  * @throws AskeeError `compute/claims` with the reason, `codec/*`, `signature/*`
@@ -41,8 +48,7 @@ export function verifySoftwareClaims(
   },
 ): void {
   const { challenge, version, offered } = expected
-  const claims = verifyDocument(bytes, DOMAIN, claimsSchema, { maxBytes: MAX_CLAIMS_BYTES, signer }).value
-  if (!bytesEqual(claims.challenge, challenge)) refuse('the computer gave an old answer')
+  const claims = readSoftwareClaims(bytes, signer, challenge)
   if (claims.engine !== offered.engine || claims.tier !== offered.tier)
     refuse('the computer offered something else')
   if (claims.tier !== 'contained') refuse('the computer has no native containment')

@@ -10,6 +10,9 @@ export const VOLUNTEER_MEMORY_LIMIT_CODE = 'consent/task-memory'
 /** Error code for a task that an agent may well compute: a browser has a smaller stack, and leaves some traps unclear. */
 export const BROWSER_LIMIT_CODE = 'fault/browser-limit'
 
+/** Error code with which a worker refuses a requester whose release is no longer supported. */
+export const OUTDATED_PROJECT_CODE = 'compute/project-outdated'
+
 /** Maps a worker's error code to a failure cause; undefined if the code does not mean that the task itself failed. */
 export function classifyFailure(code: string): FailureCause | undefined {
   if (code === 'fault/wall-time') return 'time'

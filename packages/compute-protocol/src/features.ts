@@ -1,55 +1,50 @@
 import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
 
+/** The oldest release that this one works with. */
+export const OLDEST_PEER_VERSION = '0.7.0'
+
 /**
- * Protocol features added since the first release. A worker lists its features in its offer, and the requester lists
- * its own in the response. A feature is never used with a peer that did not list it.
+ * The features of every supported peer. They are still listed, because 0.7.0 uses only those that its peer lists, and a
+ * manifest's `needs` names some. docs/reference/protocol.md describes each.
+ */
+export const BASE_FEATURES = [
+  'large-inputs',
+  'frozen-tasks',
+  'deep-stack',
+  'provable-commitments',
+  'disputes',
+  'claims',
+  'long-tasks',
+  'shared-data',
+  'large-modules',
+  'large-outputs',
+  'campaign-status',
+  'paced-heartbeats',
+  'admission',
+  'resumable-transfers',
+  'disk-full',
+] as const
+
+/**
+ * A worker lists its features in its offer, and the requester lists its own in the response.
  * Released messages and manifests never change. To add a message, give it a new name in `names.ts`, add a feature here,
  * and send it only to nodes with that feature. If a campaign's tasks depend on a feature, list it in the manifest's
  * `needs`.
  */
 export const PROTOCOL_FEATURES = [
-  /** Inputs of up to 256 MiB instead of 16 MiB. */
-  'large-inputs',
-  /** A long task can resume on another node from its last checkpoint. */
-  'checkpoints',
-  /** The worker reports tasks that are frozen because the volunteer is using the machine. */
-  'frozen-tasks',
-  /** A module that exports `askee_deep_stack` gets eight times the default stack limit. */
-  'deep-stack',
-  /** A commitment names its task's input, so that any third party can verify that a node revealed a different result. */
-  'provable-commitments',
-  /** In a dispute over a task's result, the worker reports the task's intermediate states. */
-  'disputes',
+  ...BASE_FEATURES,
   /** The worker can prove that it knows a number's factors without revealing them. Listed only if it has a prover. */
   FACTORS_PROOF_FEATURE,
-  /** The worker signs a statement about its software. */
-  'claims',
-  /** Manifest extensions, progress reports, and checkpoints that f+1 replicas agree on. */
-  'long-tasks',
-  /** Tasks read the campaign's shared data, which volunteers may fetch from each other. */
-  'shared-data',
-  /** Modules of up to 256 MiB instead of 16 MiB. */
-  'large-modules',
-  /** Outputs of up to 1 GiB instead of 16 MiB. */
-  'large-outputs',
-  /** The requester reports a campaign's progress to its volunteers. */
-  'campaign-status',
-  /** The requester sets the interval between a worker's heartbeats, and an unchanged offer need not be repeated. */
-  'paced-heartbeats',
-  /** The worker holds waiting leases until they are recalled, hands over checkpoints when it stops, and reports lost work. */
+  /** The worker holds waiting leases until they are recalled. A tab does not list it. */
   'work-buffer',
-  /** The worker stops serving shared data to a volunteer that the requester has removed. */
-  'admission',
-  /** The requester waits for the uploads of a paused worker, and volunteers may fetch a program from each other. */
-  'resumable-transfers',
-  /** A worker reports a full disk as `blocks/disk-full` instead of `blocks/full`, which also stands for its storage limit. */
-  'disk-full',
-  /** The worker downloads a campaign's program and shared data while it waits for a partner. */
+  /** The worker downloads a campaign's program and shared data while it waits for a partner. A tab does not list it. */
   'prefetch',
 ] as const satisfies readonly string[]
 
 export type ProtocolFeature = (typeof PROTOCOL_FEATURES)[number]
 
+/** A flag of every worker after 0.7.0. Without it, the requester asks for the version, which the features do not show. */
+export const RECENT_RELEASE_FLAG = 'after-0.7'
 /** A flag in an offer's feature list. It allows the requester to publish reports on the offering node's reliability. */
 export const ALLOWS_TRUST_REPORTS_FLAG = 'conduct-told'
 /** A flag that also allows zone notices about the node, and proofs of its wrong results. */

@@ -20,11 +20,9 @@ export const imageSourcesRequestSchema = z.strictObject({
   campaign: campaignIdField,
   missing: z.number().int().min(0).max(MAX_CHUNKS),
 })
-export const imageSourcesResponseSchema = z.strictObject({
+export const directedSourcesResponseSchema = z.strictObject({
   ticket: boundedBytesField(MAX_TICKET_BYTES),
   sources: z.array(nodeIdField).max(MAX_SOURCES_PER_RESPONSE),
-})
-export const directedSourcesResponseSchema = imageSourcesResponseSchema.extend({
   /** Whether the volunteer is one of the few that download from the requester. The others do so only if no source delivers. */
   seed: z.boolean(),
   /** Whether some volunteers depend on others, so that each must pass chunks on while it still downloads. */

@@ -71,7 +71,7 @@ const shared = z.strictObject({ digest: digestField, bytes: z.number().int().min
 
 /**
  * Version 2 adds the engine policy, which is `any` in version 1. Version 3 adds the features that the tasks require. A
- * campaign uses the lowest version that can express it, so that as many nodes as possible can work for it.
+ * campaign uses the lowest version that can express it.
  */
 export const manifestSchema = z
   .discriminatedUnion('v', [
@@ -107,8 +107,7 @@ type BaseManifest = z.output<typeof manifestSchema>
 export type Manifest = BaseManifest & { readonly ceilings?: boolean }
 
 /**
- * Schema of a manifest extension. An extension wraps a signed manifest and overrides its deadline and time limit. Nodes without
- * the feature `long-tasks` only forward the extension, and work under the wrapped manifest.
+ * Schema of a manifest extension. An extension wraps a signed manifest and overrides its deadline and time limit.
  */
 export const extensionSchema = z
   .strictObject({
@@ -152,20 +151,6 @@ export function chooseManifestVersion(
   return engines === 'any' ? { v: 1 } : { v: 2, engines }
 }
 
-/** A task may move to another node with its checkpoint only if its time limit exceeds this (in ms). Shorter tasks start over. */
-const LONG_TASK = 300_000
-
-/**
- * Whether a task may resume from a checkpoint that only one other node reported (feature `checkpoints`). This is allowed only
- * with f = 0, because a forged checkpoint would make an honest node vote for a wrong result.
- */
-export function allowsSingleNodeCheckpoints(manifest: Manifest): boolean {
-  const { f, resources } = manifest
-  // A checkpoint would reveal the answer that the proof keeps secret.
-  const isOpen = enginePolicyOf(manifest) === 'any' && !requiresZkProof(manifest)
-  return f === 0 && isOpen && resources.wallTime > LONG_TASK
-}
-
 /** Features that a node must support to work for the campaign. */
 export function requiredFeatures(manifest: Manifest): readonly string[] {
   return manifest.v === 3 ? manifest.needs : []
@@ -190,7 +175,7 @@ export interface SignedManifest {
   readonly base?: SignedManifest
 }
 
-/** Unwraps a manifest extension. Nodes without the feature `long-tasks` work under the returned manifest. */
+/** Unwraps a manifest extension. Commitments and proofs name the returned manifest's deadline. */
 export function baseManifestOf(signed: SignedManifest): SignedManifest {
   return signed.base ?? signed
 }

@@ -44,19 +44,12 @@ const offerFields = {
     memoryBytes: z.number().int().positive(),
   }),
 } as const
-export const offerSchema = z.strictObject({ v: z.literal(1), ...offerFields })
-export const offerWithFeaturesSchema = z.strictObject({ v: z.literal(2), ...offerFields, features })
+export const offerSchema = z.strictObject({ v: z.literal(2), ...offerFields, features })
 export const offerResponseSchema = z.strictObject({ features })
 
-const savedProgress = z.strictObject({
-  checkpoint: digestField,
-  bytes: z.number().int().positive(),
-  /** Milliseconds that the task has run. */
-  spent: z.number().int().nonnegative(),
-})
-
+export const signedManifestField = boundedBytesField(MAX_MANIFEST_BYTES + ENVELOPE)
 const assignFields = {
-  manifest: boundedBytesField(MAX_MANIFEST_BYTES + ENVELOPE),
+  manifest: signedManifestField,
   consent: consentIdField,
 } as const
 const assignedLease = z.strictObject({
@@ -72,12 +65,6 @@ export const assignmentMessageSchema = z.strictObject({
   v: z.literal(1),
   ...assignFields,
   leases: batch(assignedLease),
-})
-export const legacyCheckpointAssignmentSchema = z.strictObject({
-  v: z.literal(2),
-  ...assignFields,
-  /** The assigned leases. In each lease, `saved` is another node's checkpoint to resume from, or null. */
-  leases: batch(assignedLease.extend({ saved: savedProgress.nullable() })),
 })
 /** Identifies a checkpoint by `index`, the digest of its chunk list. `cpuTime` is the task's CPU time so far, in ms. */
 const chunkedCheckpoint = z.strictObject({
@@ -135,13 +122,6 @@ export const lostWorkReportSchema = z.strictObject({
   cpuTime: z.number().int().nonnegative(),
 })
 
-export const campaignListRequestSchema = z.strictObject({ v: z.literal(1) })
-export const campaignListSchema = z.strictObject({
-  manifests: z.array(assignFields.manifest).max(MAX_LISTED_CAMPAIGNS),
-  /** Offers that follow an announcement are to be spread over this time. */
-  spread: z.number().int().min(0).max(MAX_HEARTBEAT_INTERVAL),
-})
-
 export const commitmentMessageSchema = z.strictObject({
   v: z.literal(1),
   campaign: campaignIdField,
@@ -167,13 +147,6 @@ export const revealResponseSchema = z.strictObject({
   unknown: leases,
   /** Leases that may no longer be revealed because their consent has ended. */
   refused: refusals,
-})
-
-export const checkpointSchema = z.strictObject({
-  v: z.literal(1),
-  campaign: campaignIdField,
-  lease: leaseIdField,
-  saved: savedProgress,
 })
 
 export const progressReportSchema = z.strictObject({
@@ -226,13 +199,9 @@ export const settlementMessageSchema = z.strictObject({
 
 export type TraceRequest = z.output<typeof traceRequestSchema>
 export type TraceResponse = z.output<typeof traceResponseSchema>
-export type LegacyCheckpointRef = z.output<typeof savedProgress>
 export type Offer = z.output<typeof offerSchema>
-export type OfferWithFeatures = z.output<typeof offerWithFeaturesSchema>
 export type AssignmentMessage =
-  | z.output<typeof assignmentMessageSchema>
-  | z.output<typeof legacyCheckpointAssignmentSchema>
-  | z.output<typeof agreedCheckpointAssignmentSchema>
+  z.output<typeof assignmentMessageSchema> | z.output<typeof agreedCheckpointAssignmentSchema>
 export type ChunkedCheckpoint = z.output<typeof chunkedCheckpoint>
 export type ProgressReport = z.output<typeof progressReportSchema>
 export type CommitmentMessage = z.output<typeof commitmentMessageSchema>

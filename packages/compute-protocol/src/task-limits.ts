@@ -3,7 +3,7 @@ import { MIN_PROCESS_BYTES } from '@askee/sandbox'
 import type { Manifest } from './manifest.ts'
 import { BASELINE_MAX_OUTPUT_BYTES } from './names.ts'
 
-/** The line that a lease's initial time allows for, in bytes per ms (1 Mbit/s). Workers up to 0.4 cannot extend that time. */
+/** The line that a lease's initial time allows for, in bytes per ms (1 Mbit/s). */
 export const SLOWEST_BYTES_PER_MS = 125
 
 /** In a campaign with ceilings, a worker reserves this many bytes for each result instead of the maximum output size. */

@@ -1,12 +1,9 @@
 import type { Clock, TopicName, TopicRules } from '@askee/core'
 import { isFromFuture, isPastDeadline, MAX_MANIFEST_BYTES, verifyCampaignAnnouncement } from './manifest.ts'
 
-/** The pubsub topic for signed manifests of versions 1 and 2, which every release supports. */
+/** The pubsub topic for signed manifests of versions 1 and 2. */
 export const CAMPAIGN_TOPIC: TopicName = '/askee/topic/campaigns/1'
-/**
- * The topic for manifests of version 3 and above. They need their own topic because nodes of the first release penalize a peer
- * that sends such a manifest on `CAMPAIGN_TOPIC`.
- */
+/** The topic for manifests of version 3 and above. A node penalizes a peer that sends a manifest on the wrong topic. */
 export const CAMPAIGN_TOPIC_V2: TopicName = '/askee/topic/campaigns/2'
 
 /** The topic on which a manifest of this version is announced. */

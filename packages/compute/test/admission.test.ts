@@ -257,13 +257,12 @@ describe('a node that is not admitted', () => {
     const { id: campaign, member } = job
     const lease = member.worker.status().leases[0]?.lease
     const capabilities = { engine: 'v8', tier: 'contained', slots: 1, queue: 2, memoryBytes: 2 ** 30 }
-    const offer = { v: 1, campaign, token, capabilities }
+    const offer = { campaign, token, capabilities }
     const campaigns = [{ campaign, leases: [lease] }]
     const progress = { v: 1, campaign, lease, cpuTime: 1, fuel: 1, checkpoint: null }
     const assign = { manifest: job.gossip[0], consent, leases: [] }
     const leases = { v: 1, campaign, leases: [lease] }
     return {
-      apply: { v: 2, name: null, invitations: [], certificate: null, ...application },
       applyForStanding: {
         v: 3,
         personality: null,
@@ -274,27 +273,21 @@ describe('a node that is not admitted', () => {
         certificate: null,
         ...application,
       },
-      campaigns: { v: 1 },
-      offer,
-      featuredOffer: { ...offer, v: 2, features: [...PROTOCOL_FEATURES] },
+      offer: { ...offer, v: 2, features: [...PROTOCOL_FEATURES] },
       paused: { v: 1, campaign, token },
       heartbeat: { v: 1, campaigns },
-      frozen: { v: 1, campaigns },
       pacedHeartbeat: { v: 2, campaigns, frozen: [] },
       bufferedHeartbeat: { v: 3, campaigns, frozen: [], waiting: [], isPaused: false },
       progress,
       handover: progress,
       lostWork: { v: 1, campaign, task: 0, kind: 'progress-lost', code: 'compute/internal', cpuTime: 1 },
       commit: { v: 1, campaign, document: null, failed: [] },
-      checkpoint: { v: 1, campaign, lease, saved: { checkpoint: job.chunk, bytes: 1, spent: 1 } },
-      sources: { v: 1, campaign, missing: 1 },
       directedSources: { v: 1, campaign, missing: 1 },
       programSources: { v: 1, campaign, missing: 1 },
       campaignStatus: { v: 1, campaign },
       chunks: { v: 1, ticket },
       programChunks: { v: 1, ticket },
       assign: { v: 1, ...assign },
-      savedAssign: { v: 2, ...assign },
       resumeAssign: { v: 3, ...assign },
       prefetch: { v: 1, manifest: job.gossip[0], consent },
       recall: leases,
@@ -356,16 +349,8 @@ describe('a node that is not admitted', () => {
       }
       await cluster.time.sleep(3000)
 
-      expect(answered).toEqual(expect.arrayContaining(['apply', 'campaigns']))
-      for (const name of [
-        'offer',
-        'featuredOffer',
-        'paused',
-        'sources',
-        'directedSources',
-        'campaignStatus',
-        'chunks',
-      ])
+      expect(answered).toEqual(expect.arrayContaining(['applyForStanding']))
+      for (const name of ['offer', 'paused', 'directedSources', 'campaignStatus', 'chunks'])
         expect(answered).not.toContain(name)
       expect(gossip.length).toBeGreaterThan(0)
       const text = Buffer.concat(received).toString('latin1')

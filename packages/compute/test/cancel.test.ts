@@ -1,6 +1,3 @@
-import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
-import { digestOf, encode } from '@askee/core'
-import { overrideMethods } from '@askee/core/testing'
 import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import {
@@ -203,35 +200,6 @@ describe('campaign cancellation over the mesh', () => {
     expect(second.report(id)).toMatchObject({ state: 'cancelled', cancelled: WHY })
     expect((await second.wait(id)).state).toBe('cancelled')
     await cluster.eventually(states).toEqual([])
-  })
-
-  it('CMP-4 does not pin a checkpoint whose download finishes after the cancellation', async () => {
-    const checkpoint = Uint8Array.of(1, 2)
-    const [asked, proceed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
-    const requester = await cluster.requester(':memory:', {}, (mesh) =>
-      overrideMethods(mesh, {
-        getBlock: async (digest, options) => {
-          asked.resolve()
-          await proceed.promise
-          // The nodes of the cluster share one store, so the block appears there only now.
-          await cluster.blocks.put(checkpoint)
-          return mesh.getBlock(digest, options)
-        },
-      }),
-    )
-    const { worker, mesh } = await cluster.volunteer(neverEndingTask)
-    const spec = createCampaignSpec(1, { f: 0, deadline: 500_000 })
-    const id = await requester.submit({ ...spec, resources: { ...spec.resources, wallTime: 400_000 } })
-    await cluster.eventually(() => worker.status().leases).toHaveLength(1)
-    const lease = worker.status().leases[0]?.lease
-    const saved = { checkpoint: digestOf(checkpoint), bytes: 2, spent: 1 }
-    const body = encode({ v: 1, campaign: id, lease, saved })
-    await mesh.request(requester.mesh.self, COMPUTE_PROTOCOL_IDS.checkpoint, body)
-    await asked.promise
-    await requester.cancel(id, WHY)
-    proceed.resolve()
-    await cluster.time.sleep(1000)
-    expect(await cluster.blocks.remove(saved.checkpoint)).toBe('removed')
   })
 
   it('CMP-4 refuses to cancel a campaign that has ended', async () => {

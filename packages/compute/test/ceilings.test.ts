@@ -1,10 +1,5 @@
 import { extendManifest, verifyManifest } from '@askee/compute-protocol/manifest'
-import { MEMORY_GUARD_TRAP } from '@askee/compute-protocol/memory-guard'
-import { offerWithFeaturesSchema } from '@askee/compute-protocol/messages'
-import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
-import { CAMPAIGN_TOPIC_V2 } from '@askee/compute-protocol/topic'
-import { decode, encode, type Fuel, type Mesh } from '@askee/core'
-import { overrideMethods } from '@askee/core/testing'
+import type { Fuel } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { ModuleBuilder } from '@askee/wasm/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -32,25 +27,6 @@ const LIMITS = {
 
 function campaign(count: number, spec: Partial<CampaignSpec> = {}): CampaignSpec {
   return createCampaignSpec(count, { ...LIMITS, f: 0, ...spec })
-}
-
-function guardedModule(): Uint8Array {
-  const builder = new ModuleBuilder().memory(1, 32_768).exportMemory()
-  const run = builder.func([], [], [], [])
-  return builder.exportFunction('run', run).exportFunction('memory_guard_32768', run).bytes()
-}
-
-/** Wraps a mesh so that the requester sees a node without the feature `long-tasks`. */
-function older(mesh: Mesh): Mesh {
-  return overrideMethods(mesh, {
-    subscribe: (topic, listener) =>
-      topic === CAMPAIGN_TOPIC_V2 ? () => {} : mesh.subscribe(topic, listener),
-    request: (to, protocol, body, options) => {
-      if (protocol !== COMPUTE_PROTOCOL_IDS.featuredOffer) return mesh.request(to, protocol, body, options)
-      const offer = decode(body, offerWithFeaturesSchema, MIB)
-      return mesh.request(to, protocol, encode({ ...offer, features: [] }), options)
-    },
-  })
 }
 
 let cluster: Cluster
@@ -93,29 +69,19 @@ describe('resource limits as ceilings', () => {
     expect(small.starts).toEqual([0])
   })
 
-  it('CMP-4 a task that traps for lack of memory on a volunteer with an older version is reassigned', async () => {
+  it('CMP-4 a guarded module gets its full memory, although the wrapped manifest states less', async () => {
+    const builder = new ModuleBuilder().memory(1, 32_768).exportMemory()
+    const run = builder.func([], [], [], [])
+    const module = builder.exportFunction('run', run).exportFunction('memory_guard_32768', run).bytes()
     const requester = await cluster.requester()
-    const cramped: TaskFunction = (request) =>
-      request.input[0] === 0
-        ? honestTask(request)
-        : { output: new Uint8Array(), trap: MEMORY_GUARD_TRAP, fuel: 1n as Fuel }
-    await cluster.volunteer(cramped, { wrapMesh: older })
-    const baseline = { memoryBytes: 256 * MIB, wallTime: HOUR }
-    const id = await requester.submit(campaign(2, { module: guardedModule(), baseline }))
-    await cluster
-      .eventually(() => requester.list()[0])
-      .toMatchObject({ accepted: 1, failure: { cause: 'volunteer-memory' } })
     const memory: number[] = []
     await cluster.volunteer((request) => {
       memory.push(request.limits.memoryBytes)
       return honestTask(request)
     })
-    const { tasks, accused } = await requester.wait(id)
-    expect([tasks.map(({ result }) => result?.trap), accused, memory]).toEqual([
-      [null, null],
-      [],
-      [2048 * MIB],
-    ])
+    const baseline = { memoryBytes: 256 * MIB, wallTime: HOUR }
+    await requester.wait(await requester.submit(campaign(1, { module, baseline })))
+    expect(memory).toEqual([2048 * MIB])
   })
 
   it('CMP-4 a queued task moves from a busy volunteer to an idle one', async () => {
@@ -152,7 +118,7 @@ describe('a manifest extension', () => {
     )
   }
 
-  it('CMP-1 sets a 90-day deadline and contains an 8-hour manifest for older nodes', () => {
+  it('CMP-1 sets a 90-day deadline and contains an 8-hour manifest', () => {
     const { id, manifest, base } = verifyManifest(sign(campaign(1, { kind: 'data-processing' })).bytes)
     expect(manifest).toMatchObject({ deadline: 90 * DAY, ceilings: true })
     expect(verifyManifest(base?.bytes as Uint8Array)).toMatchObject({

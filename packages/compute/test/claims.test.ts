@@ -24,7 +24,7 @@ describe('a campaign that requires signed software claims', () => {
     const fit = await cluster.volunteer(honestTask, { executor: contained(), init: { version: '1.10.1' } })
     await cluster.volunteer(honestTask, { init: { version: '1.10.1' } })
     await cluster.volunteer(honestTask, { executor: contained(), init: { version: '1.9.9' } })
-    // Like an older agent, which does not support the claims protocol.
+    // This one does not answer the request for its claims.
     await cluster.volunteer(honestTask, {
       executor: contained(),
       wrapMesh: (mesh) =>

@@ -1,10 +1,11 @@
+import { PROTOCOL_FEATURES, RECENT_RELEASE_FLAG } from '@askee/compute-protocol/features'
 import {
   chooseManifestVersion,
   requiredFeatures,
   signManifest,
   verifyManifest,
 } from '@askee/compute-protocol/manifest'
-import { offerWithFeaturesSchema } from '@askee/compute-protocol/messages'
+import { offerSchema } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import {
   CAMPAIGN_TOPIC,
@@ -12,73 +13,108 @@ import {
   createCampaignTopicRules,
   topicForManifest,
 } from '@askee/compute-protocol/topic'
-import { decode, encode, type Mesh, type ProtocolName } from '@askee/core'
+import { decode, encode, type Mesh } from '@askee/core'
 import { overrideMethods, seededRandom, VirtualTime } from '@askee/core/testing'
 import { createIdentity, signDocument } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
+import { createRequester } from '../../requester/src/requester.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 
-/** The protocols that the first release supports. */
-const RELEASED: readonly ProtocolName[] = [
-  '/askee/compute/offer/1',
-  '/askee/compute/assign/1',
-  '/askee/compute/heartbeat/1',
-  '/askee/compute/commit/1',
-  '/askee/compute/reveal/1',
-  '/askee/compute/settle/1',
-]
-
-/** Wraps a mesh to serve only the first release's protocols, and records requests for any other. */
-function asReleased(mesh: Mesh): Mesh {
-  return overrideMethods(mesh, {
-    handle: (protocol, limits, handler) =>
-      RELEASED.includes(protocol) ? mesh.handle(protocol, limits, handler) : () => {},
-  })
-}
+/** Wraps a worker's mesh so that its offers list other features. */
+const listing =
+  (change: (features: string[]) => string[]) =>
+  (mesh: Mesh): Mesh =>
+    overrideMethods(mesh, {
+      request: (to, protocol, body, options) => {
+        if (protocol !== COMPUTE_PROTOCOL_IDS.offer) return mesh.request(to, protocol, body, options)
+        const offer = decode(body, offerSchema, 100_000)
+        return mesh.request(to, protocol, encode({ ...offer, features: change(offer.features) }), options)
+      },
+    })
+const without = (...names: string[]) => listing((all) => all.filter((name) => !names.includes(name)))
 
 let cluster: Cluster
 afterEach(() => cluster?.stop())
 
 describe('protocol features', () => {
-  it('CMP-10 a worker switches to the old offer protocol after a requester rejects the new one once', async () => {
-    cluster = new Cluster()
-    const requester = await cluster.requester(':memory:', {}, asReleased)
-    const asked: string[] = []
-    const noted = (mesh: Mesh): Mesh =>
-      overrideMethods(mesh, {
-        request: async (to, protocol, body, options) => {
-          asked.push(protocol)
-          // Meanwhile the campaign is announced again.
-          if (protocol === COMPUTE_PROTOCOL_IDS.featuredOffer) await cluster.time.sleep(2000)
-          return mesh.request(to, protocol, body, options)
-        },
+  it.for([
+    ['lacks a required feature', '9.0.0', without('disk-full', RECENT_RELEASE_FLAG)],
+    ['has all features, but states an unsupported version', '0.6.9', without(RECENT_RELEASE_FLAG)],
+  ] as const)(
+    'CMP-10 GOV-10 both sides see why a worker that %s gets no work',
+    async ([, version, wrapMesh]) => {
+      cluster = new Cluster()
+      const requester = await cluster.requester()
+      const errors: unknown[] = []
+      const onOffer = (_: unknown, error?: unknown): void => void (error && errors.push(error))
+      const { worker } = await cluster.volunteer(undefined, { wrapMesh, init: { version }, onOffer })
+      const id = await requester.submit(createCampaignSpec(1, { f: 0 }))
+      await cluster.eventually(() => errors[0]).toMatchObject({ details: { code: 'compute/needs' } })
+      expect(requester.report(id).volunteers).toMatchObject({
+        ready: 0,
+        problems: [{ code: 'compute/needs' }],
       })
-    await cluster.volunteer(undefined, { wrapMesh: noted })
-    for (let round = 0; round < 2; round++) {
-      const { tasks } = await requester.wait(await requester.submit(createCampaignSpec(2, { f: 0 })))
-      expect(tasks.map(({ state }) => state)).toEqual(['accepted', 'accepted'])
-    }
-    expect(asked.filter((protocol) => protocol === COMPUTE_PROTOCOL_IDS.featuredOffer)).toHaveLength(1)
-    expect(asked.filter((protocol) => protocol === COMPUTE_PROTOCOL_IDS.offer).length).toBeGreaterThanOrEqual(
-      2,
-    )
-  })
+      expect(worker.status().leases).toEqual([])
+    },
+  )
 
-  it('CMP-10 a requester accepts unknown feature names from a newer worker', async () => {
+  it('CMP-10 a worker that registered before it became unsupported gets no further work', async () => {
     cluster = new Cluster()
     const requester = await cluster.requester()
-    const newer = (mesh: Mesh): Mesh =>
-      overrideMethods(mesh, {
-        request: (to, protocol, body, options) => {
-          if (protocol !== COMPUTE_PROTOCOL_IDS.featuredOffer)
-            return mesh.request(to, protocol, body, options)
-          const offer = decode(body, offerWithFeaturesSchema, 100_000)
-          return mesh.request(to, protocol, encode({ ...offer, features: ['from-the-future'] }), options)
-        },
-      })
-    await cluster.volunteer(undefined, { wrapMesh: newer })
+    let missing = ''
+    const wrapMesh = listing((all) => all.filter((name) => name !== missing))
+    await cluster.volunteer(undefined, { wrapMesh })
+    // The second replica never comes, so the campaign stays open.
+    const id = await requester.submit(createCampaignSpec(1, { f: 1, deadline: 3_600_000 }))
+    await cluster.eventually(() => requester.report(id).volunteers.ready).toBe(1)
+    missing = 'disk-full'
+    await cluster.time.sleep(30 * 60_000)
+    expect(requester.report(id).volunteers.ready).toBe(0)
+  })
+
+  it.for([
+    ['of 0.7.0', without(RECENT_RELEASE_FLAG)],
+    ['with unknown features', listing((all) => [...all, 'from-the-future'])],
+  ] as const)('CMP-10 a requester accepts a worker %s', async ([, wrapMesh]) => {
+    cluster = new Cluster()
+    const requester = await cluster.requester()
+    await cluster.volunteer(undefined, { wrapMesh, init: { version: '0.7.0' } })
     const { tasks } = await requester.wait(await requester.submit(createCampaignSpec(1, { f: 0 })))
     expect(tasks[0]?.state).toBe('accepted')
+  })
+
+  it('CMP-10 GOV-10 both sides see why a requester that lacks a required feature gets no work', async () => {
+    cluster = new Cluster()
+    const features = PROTOCOL_FEATURES.filter((name) => name !== 'disk-full')
+    const requester = await cluster.requester(':memory:', {}, (mesh) =>
+      overrideMethods(mesh, {
+        handle: (protocol, limits, handler) =>
+          mesh.handle(protocol, limits, async (request) => {
+            const response = await handler(request)
+            return protocol === COMPUTE_PROTOCOL_IDS.offer ? encode({ features }) : response
+          }),
+      }),
+    )
+    const errors: unknown[] = []
+    await cluster.volunteer(undefined, { onOffer: (_, error) => void (error && errors.push(error)) })
+    const id = await requester.submit(createCampaignSpec(1, { f: 0 }))
+    const code = 'compute/project-outdated'
+    await cluster.eventually(() => requester.report(id).volunteers.problems).toMatchObject([{ code }])
+    expect(errors[0]).toMatchObject({
+      code,
+      message: expect.stringContaining('ask its researcher to update'),
+    })
+    expect(requester.list()[0]?.accepted).toBe(0)
+  })
+
+  it('CMP-10 a requester that has not started postpones offers, so that 0.7.0 keeps to their protocol', async () => {
+    cluster = new Cluster()
+    const mesh = await cluster.node(cluster.requesterIdentity)
+    const requester = createRequester({ mesh } as never, {} as never)
+    const { mesh: asking } = await cluster.volunteer()
+    const offering = asking.request(mesh.self, COMPUTE_PROTOCOL_IDS.offer, new Uint8Array())
+    await expect(offering).rejects.toMatchObject({ details: { code: 'compute/stopped' } })
+    await requester.stop()
   })
 })
 

@@ -1,5 +1,3 @@
-import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
-import { overrideMethods } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import type { Requester } from '../../requester/src/api.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
@@ -16,44 +14,29 @@ function reasonsOfLosses(requester: Requester): string[] {
 }
 
 describe('a volunteer who uses the computer', () => {
-  it.for([
-    { who: 'a current requester', reasons: ['frozen'], known: true },
-    { who: 'an older requester', reasons: ['silent'], known: false },
-  ])(
-    'GOV-5 CMP-4 keeps a task while it is frozen, and is not penalized by $who',
-    async ({ reasons, known }, { onTestFinished }) => {
-      const cluster = new Cluster()
-      onTestFinished(() => cluster.stop())
-      const requester = await cluster.requester(':memory:', {}, (mesh) =>
-        known
-          ? mesh
-          : overrideMethods(mesh, {
-              handle: (protocol, limits, handler) =>
-                protocol === COMPUTE_PROTOCOL_IDS.frozen || protocol === COMPUTE_PROTOCOL_IDS.featuredOffer
-                  ? () => {}
-                  : mesh.handle(protocol, limits, handler),
-            }),
-      )
-      const gate = Promise.withResolvers<void>()
-      const task: TaskFunction = async (request) => {
-        await gate.promise
-        return honestTask(request)
-      }
-      const { worker } = await cluster.volunteer(task)
-      const lost = reasonsOfLosses(requester)
-      const id = await requester.submit(createCampaignSpec(1, { f: 0 }))
-      await cluster.eventually(() => worker.status().leases.map(({ state }) => state)).toEqual(['running'])
-      worker.admit('frozen')
-      await cluster.eventually(() => lost).toEqual(reasons)
-      // Longer than the task's time limit and its lease.
-      await cluster.time.sleep(MINUTE)
-      expect(lost).toEqual(reasons)
-      expect(worker.status()).toMatchObject({ leases: [{ state: 'running' }], failed: 0 })
-      worker.admit('all')
-      gate.resolve()
-      const { tasks, accused } = await requester.wait(id)
-      expect(tasks).toMatchObject([{ state: 'accepted', replicas: 1 }])
-      expect(accused).toEqual([])
-    },
-  )
+  it('GOV-5 CMP-4 keeps a task while it is frozen, and is not penalized', async ({ onTestFinished }) => {
+    const cluster = new Cluster()
+    onTestFinished(() => cluster.stop())
+    const requester = await cluster.requester()
+    const gate = Promise.withResolvers<void>()
+    const task: TaskFunction = async (request) => {
+      await gate.promise
+      return honestTask(request)
+    }
+    const { worker } = await cluster.volunteer(task)
+    const lost = reasonsOfLosses(requester)
+    const id = await requester.submit(createCampaignSpec(1, { f: 0 }))
+    await cluster.eventually(() => worker.status().leases.map(({ state }) => state)).toEqual(['running'])
+    worker.admit('frozen')
+    await cluster.eventually(() => lost).toEqual(['frozen'])
+    // Longer than the task's time limit and its lease.
+    await cluster.time.sleep(MINUTE)
+    expect(lost).toEqual(['frozen'])
+    expect(worker.status()).toMatchObject({ leases: [{ state: 'running' }], failed: 0 })
+    worker.admit('all')
+    gate.resolve()
+    const { tasks, accused } = await requester.wait(id)
+    expect(tasks).toMatchObject([{ state: 'accepted', replicas: 1 }])
+    expect(accused).toEqual([])
+  })
 })

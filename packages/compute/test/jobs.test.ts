@@ -89,7 +89,7 @@ it('CMP-18 counts the failures of all campaigns of a job towards its limit', asy
   expect((await requester.wait(waiting)).cancelled).toBe('stopped after 3 failed tasks')
 })
 
-it('STO-2 CMP-18 finds the failures in a journal of 0.2.0', async () => {
+it('STO-2 CMP-18 finds the failures in a journal without a job catalog', async () => {
   const { requester, id, start } = await finishCampaign()
   await requester.stop()
   await requester.mesh.stop()
@@ -253,7 +253,7 @@ it.each(['original', 'copy'] as const)(
   },
 )
 
-it('CMP-24 the schema of 0.6.0, which would take a copy for its original, refuses a journal with one', async () => {
+it('CMP-24 a schema that would take a copy for its original refuses a journal with one', async () => {
   const { requester, id } = await finishCampaign()
   await requester.copy(id)
   await requester.stop()

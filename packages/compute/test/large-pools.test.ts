@@ -1,4 +1,4 @@
-import { campaignListSchema } from '@askee/compute-protocol/messages'
+import { applicationResponseSchema } from '@askee/compute-protocol/admission'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { CAMPAIGN_TOPIC } from '@askee/compute-protocol/topic'
 import {
@@ -24,7 +24,7 @@ import {
 } from '../../requester/src/coordinator/liveness.ts'
 import { CoordinatorPacer } from '../../requester/src/coordinator/pacing.ts'
 import { CoordinatorDriver } from '../../requester/test/support/coordinator-driver.ts'
-import { Cluster, createCampaignSpec, expectFinished } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, expectFinished, PLAIN_APPLICATION } from './support/cluster.ts'
 import { honestTask, type TaskFunction } from './support/function-executor.ts'
 
 const MINUTE = 60_000
@@ -164,9 +164,9 @@ describe('offers', () => {
     mesh.subscribe(CAMPAIGN_TOPIC, () => void announcements++)
     await requester.submit(createCampaignSpec(1, { f: 0 }))
     await cluster.eventually(() => announcements).toBeGreaterThan(8)
-    expect(count('featuredOffer')).toBe(1)
+    expect(count('offer')).toBe(1)
     worker.setSlots(2)
-    await cluster.eventually(() => count('featuredOffer')).toBe(2)
+    await cluster.eventually(() => count('offer')).toBe(2)
   })
 
   it('NET-7 need no announcement when a volunteer connects or ends a pause', async () => {
@@ -187,8 +187,12 @@ describe('offers', () => {
     const requester = await cluster.requester()
     const { mesh } = await cluster.volunteer(honestTask)
     const spread = async (): Promise<number> => {
-      const body = await mesh.request(requester.mesh.self, COMPUTE_PROTOCOL_IDS.campaigns, encode({ v: 1 }))
-      return decode(body, campaignListSchema, 1024).spread
+      const body = await mesh.request(
+        requester.mesh.self,
+        COMPUTE_PROTOCOL_IDS.applyForStanding,
+        encode(PLAIN_APPLICATION),
+      )
+      return decode(body, applicationResponseSchema, 1024).spread
     }
     expect(await spread()).toBe(0)
     for (let i = 0; i < 149; i++) await cluster.node(createIdentity(cluster.random), createMemoryBlockStore())
@@ -203,7 +207,7 @@ describe('offers', () => {
       wrapMesh: (mesh) =>
         overrideMethods(mesh, {
           request: async (to, protocol, body, options) => {
-            if (protocol === COMPUTE_PROTOCOL_IDS.featuredOffer && refusals-- > 0)
+            if (protocol === COMPUTE_PROTOCOL_IDS.offer && refusals-- > 0)
               throw new AskeeError('mesh/rate-limited', 'busy')
             return mesh.request(to, protocol, body, options)
           },

@@ -219,7 +219,7 @@ it('CMP-14 a worker offers again if it refused a lease before its offer was answ
     overrideMethods(mesh, {
       async request(to, protocol, ...rest) {
         const response = await mesh.request(to, protocol, ...rest)
-        if (protocol === COMPUTE_PROTOCOL_IDS.featuredOffer && offers++ === 0) await refused.promise
+        if (protocol === COMPUTE_PROTOCOL_IDS.offer && offers++ === 0) await refused.promise
         return response
       },
     })

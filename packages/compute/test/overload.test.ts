@@ -126,7 +126,7 @@ describe('overloaded nodes', () => {
     const requester = await cluster.requester()
     let offers = 0
     const wrapMesh = delaying((protocol) => {
-      if (protocol !== COMPUTE_PROTOCOL_IDS.featuredOffer) return 0
+      if (protocol !== COMPUTE_PROTOCOL_IDS.offer) return 0
       offers++
       return 8 * SECOND
     })

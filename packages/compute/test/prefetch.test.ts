@@ -172,14 +172,13 @@ describe('a volunteer that waits for a partner', () => {
     expect([notified[0], third.holdings.of([third.consent])]).toEqual([third.id, []])
   })
 
-  it('CMP-10 is not asked if its version lacks the feature', async () => {
+  it('CMP-10 is not asked if it lacks the feature, as a tab does', async () => {
     const { requester, id, notified } = await startJob()
     const offerSchema = z.looseObject({ features: z.array(z.string()) })
     const wrapMesh = (mesh: Mesh): Mesh =>
       overrideMethods(mesh, {
         request(to, protocol, body, options) {
-          if (protocol !== COMPUTE_PROTOCOL_IDS.featuredOffer)
-            return mesh.request(to, protocol, body, options)
+          if (protocol !== COMPUTE_PROTOCOL_IDS.offer) return mesh.request(to, protocol, body, options)
           const offer = decode(body, offerSchema, MIB)
           const features = offer.features.filter((name) => name !== 'prefetch')
           return mesh.request(to, protocol, encode({ ...offer, features }), options)

@@ -409,17 +409,7 @@ describe('handling of invalid messages', () => {
       const ofWorker = /(assign|chunks)$|^(recall|reveal|settle|trace|claims|admissionNotice|prefetch)$/i
       const to = ofWorker.test(name) ? volunteer.id : cluster.requesterIdentity.id
       // Messages from an unknown peer are not even decoded.
-      const open = [
-        'offer',
-        'featuredOffer',
-        'paused',
-        'campaigns',
-        'apply',
-        'applyForStanding',
-        'assign',
-        'savedAssign',
-        'resumeAssign',
-      ].includes(name)
+      const open = ['offer', 'paused', 'applyForStanding', 'assign', 'resumeAssign'].includes(name)
       const expected = open ? /^codec\// : /^compute\/(not-registered|no-lease|not-offered)$/
       for (const body of bodies) expect(await refusal(mesh.request(to, protocol, body))).toMatch(expected)
       // Software claims are requested only during an offer, and chunks only from a node with shared data.
@@ -488,7 +478,7 @@ describe('handling of invalid messages', () => {
       burst: 99,
       concurrency: 9,
     }
-    mesh.handle(COMPUTE_PROTOCOL_IDS.heartbeat, forgetful, async () => {
+    mesh.handle(COMPUTE_PROTOCOL_IDS.pacedHeartbeat, forgetful, async () => {
       throw new AskeeError('compute/not-registered', 'who are you?')
     })
     await mesh.request(volunteer.id, COMPUTE_PROTOCOL_IDS.assign, body)

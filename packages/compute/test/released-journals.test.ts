@@ -101,12 +101,45 @@ it('STO-2 UPD-2 migrates an attested campaign so that volunteers of its own rele
   })
 })
 
-it('STO-2 gives only older nodes the earlier deadline of an extended campaign', () => {
-  const { nodes } = migrate(
-    { base: { deadline: 7 } },
-    { 'node/a': {}, 'node/b': { features: ['long-tasks'] } },
+it('STO-2 CMP-3 reopens the tasks that a node may have resumed from an unconfirmed checkpoint', () => {
+  const checkpoint = { checkpoint: 'digest', bytes: 1, spent: 1 }
+  const open = { outcome: null, wanted: 1, replicas: 1 }
+  const { tasks, leases, nodes, retry } = migrate(
+    { f: 0, count: 3, policy: DEFAULT_COORDINATOR_POLICY },
+    {
+      campaign: { phase: 'running', nextFresh: 3 },
+      'node/a': { id: 'a', inFlight: 2 },
+      'lease/x': { id: 'x', task: 0, node: 'a', stage: 'live' },
+      'lease/y': { id: 'y', task: 1, node: 'a', stage: 'live' },
+      'task/0': { ...open, leases: ['x'], single: 'x', checkpoint },
+      'task/1': { ...open, leases: ['y'] },
+      'task/2': { outcome: { kind: 'accepted' }, leases: [], witnesses: [{ node: 'a' }], checkpoint },
+    },
   )
-  expect(nodes).toEqual({ a: { deadline: 7 }, b: { features: ['long-tasks'] } })
+  expect([[...retry], [...leases.values()].map(({ id }) => id)]).toEqual([[0], ['y']])
+  expect(nodes).toEqual({ a: { id: 'a', inFlight: 1 } })
+  expect(tasks).toMatchObject([
+    { status: 'open', leases: [], replication: { kind: 'quorum' } },
+    { leases: ['y'] },
+    { status: 'accepted', witnesses: [{ isResumed: true }] },
+  ])
+  expect(tasks[0]?.checkpoints).toEqual({ agreed: null, resumers: [] })
+})
+
+it('STO-2 removes the leases of nodes that ran an extended campaign with less memory', () => {
+  const { config, leases, nodes } = migrate(
+    { base: { deadline: 7, hasLessMemory: true } },
+    {
+      'node/a': { inFlight: 0 },
+      'node/b': { inFlight: 0, features: ['long-tasks'] },
+      'lease/x': { id: 'x', task: 0, node: 'a', stage: 'committed' },
+      'lease/y': { id: 'y', task: 0, node: 'b', stage: 'committed' },
+      'task/0': { outcome: null, leases: ['x', 'y'] },
+    },
+  )
+  expect([...leases.values()].map(({ id }) => id)).toEqual(['y'])
+  expect(nodes).toEqual({ a: { inFlight: 0 }, b: { inFlight: 0, features: ['long-tasks'] } })
+  expect(config).not.toHaveProperty('base')
 })
 
 it('STO-2 migrates the disputes, audits and checkpoints of more tasks than fit into one page', () => {

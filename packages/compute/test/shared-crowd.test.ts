@@ -12,8 +12,8 @@ describe('shared data for a crowd that starts at once', { timeout: 120_000 }, ()
     expect(maxPeers).toBeLessThan(30)
   })
 
-  it('NET-7 reaches everybody although volunteers lie, withhold, vanish, reach no peer or use the old protocol', async () => {
-    const roles: CrowdRole[] = ['lying', 'withholding', 'vanishing', 'isolated', 'released']
+  it('NET-7 reaches everybody although volunteers lie, withhold, vanish or reach no peer', async () => {
+    const roles: CrowdRole[] = ['lying', 'withholding', 'vanishing', 'isolated']
     const roleOf = (arrival: number): CrowdRole => roles[arrival % 12] ?? 'ordinary'
     const { copies, unfinished } = await runSharedCrowd({ volunteers: 48, chunks: 2, roleOf })
     expect(unfinished).toBe(0)

@@ -233,7 +233,7 @@ describe('sending shared data', () => {
     }
     const question = encode({ v: 1, campaign, missing: 1 })
     await expect(
-      mesh.request(requester.mesh.self, COMPUTE_PROTOCOL_IDS.sources, question),
+      mesh.request(requester.mesh.self, COMPUTE_PROTOCOL_IDS.directedSources, question),
     ).rejects.toMatchObject({
       details: { code: 'compute/not-registered' },
     })

@@ -6,7 +6,7 @@ import { i32, ModuleBuilder } from '@askee/wasm/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { AdmissionRegistry } from '../../requester/src/admission/registry.ts'
 import type { WorkerInit } from '../../worker/src/init.ts'
-import { Cluster, createCampaignSpec, expectFinished } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, expectFinished, PLAIN_APPLICATION } from './support/cluster.ts'
 import { createFunctionExecutor, honestTask, neverEndingTask } from './support/function-executor.ts'
 import { SteppingExecutor } from './support/stepping-executor.ts'
 
@@ -100,7 +100,7 @@ describe('the nodes of a site', () => {
       const node = `node-${i}` as NodeId
       const proof = proveInvitation(SECRET, cluster.requesterIdentity.id, node)
       const invitations = [{ key: invitationKeyOf(SECRET), proof }]
-      ;(admission as AdmissionRegistry).apply(node, { v: 2, name: null, invitations, certificate: null })
+      ;(admission as AdmissionRegistry).apply(node, { ...PLAIN_APPLICATION, invitations })
     }
     expect(admission.members().filter((member) => member.site === site)).toHaveLength(1001)
     expect(admission.invitations()).toMatchObject([{ machines: 1 }])
@@ -117,7 +117,7 @@ describe('the nodes of a site', () => {
     const invitations = [
       { key: invitationKeyOf(SECRET), proof: proveInvitation(SECRET, cluster.requesterIdentity.id, node) },
     ]
-    ;(admission as AdmissionRegistry).apply(node, { v: 2, name, invitations, certificate: null })
+    ;(admission as AdmissionRegistry).apply(node, { ...PLAIN_APPLICATION, name, invitations })
     expect(admission.members().find((member) => member.node === node)).toMatchObject({ name, host })
   })
 

@@ -53,8 +53,7 @@ describe('checkpoints that share chunks', () => {
       const permit = { consent: 'c' } as never
       const lease = (task: number) => ({ id: `l${task}`, campaign: 'x', task, consent: 'c' }) as never
       const snapshot = { checkpoint: seededRandom(1).bytes(64), fuel: 1n as Fuel, spent: 1, inherited: null }
-      for (const task of [0, 1])
-        await saved.save(permit, lease(task), { signed: {} } as never, snapshot, 'chunks')
+      for (const task of [0, 1]) await saved.save(permit, lease(task), { signed: {} } as never, snapshot)
       saved.detach(lease(1))
       if (state === 'unpinned') saved.detach(lease(0))
       saved.forget(lease(0))

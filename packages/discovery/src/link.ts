@@ -8,13 +8,12 @@ import { invitationError } from './errors.ts'
 /**
  * Invitation links have two forms:
  * - The full link, `askee://join/1/MANIFEST?peer=ADDRESS&peer=…`, contains the signed manifest (a compact JWS) and bootstrap
- *   peers. `stun=HOST:PORT` may precede them. It is not in the manifest, because older releases refuse unknown fields there.
+ *   peers. `stun=HOST:PORT` may precede them. It is not in the manifest, whose schema refuses unknown fields.
  * - The short link, `ASKEE://JOIN/1/CODE`, is for QR codes. CODE is the base32 encoding of the first 16 bytes of the manifest's
  *   SHA-256, followed by the address of a node that serves the manifest. Capital letters allow QR's alphanumeric mode, which
  *   makes the QR code a quarter smaller, so that it scans from farther away.
  *
- * Links to a project that is not open to anyone have version 2, so that older releases, which cannot be admitted, ask for an
- * update. In a private invitation, the secret and a slash follow the version.
+ * Links to a project that is not open to anyone have version 2. In a private invitation, the secret and a slash follow the version.
  *
  * The QR code of an invitation page holds the page's https address, with the short link as the URL fragment.
  */

@@ -52,12 +52,8 @@ export function createInvitationOpener(
       const options = { maxResponseBytes: MAX_MANIFEST_BYTES, ...(signal && { signal }) }
       const ask = async (peer: NodeId): Promise<[Uint8Array, string | undefined]> => [
         await mesh.request(peer, INVITATION_PROTOCOL, link.digest, options),
-        await mesh.request(peer, STUN_PROTOCOL, link.digest, options).then(
-          (bytes) => stunServerSchema.safeParse(fromUtf8(bytes)).data,
-          // Releases up to 0.4.0 name no STUN server.
-          (error: unknown) =>
-            errorCode(error) === 'mesh/unsupported-protocol' ? undefined : Promise.reject(error),
-        ),
+        stunServerSchema.safeParse(fromUtf8(await mesh.request(peer, STUN_PROTOCOL, link.digest, options)))
+          .data,
       ]
       const peer = await mesh.dial(link.peer, signal)
       // A dial reuses an existing connection, which may be dead or about to be closed.

@@ -247,7 +247,6 @@ export function createJoinCode(directory: string, machines: number, hours: numbe
   const { name, at, service } = openFleetFolder(directory)
   const secret = systemRandom.bytes(JOIN_SECRET_BYTES)
   const [paths, id, now] = [fleetPaths(directory), joinCodeId(secret), systemClock.now()]
-  // A separate file, because a server of version 0.6.0 refuses a code with further fields.
   writeJson(paths.creation(id), { at: now })
   writeJson(paths.code(id), { left: machines, until: now + hours * HOUR })
   return encodeJoinCode({ name, at, service, secret })
@@ -270,7 +269,7 @@ export function listJoinCodes(directory: string): StoredJoinCode[] {
     .sort((a, b) => a.until - b.until)
 }
 
-/** When a join code was created. Undefined for a code of version 0.6.0 or earlier. */
+/** When a join code was created. Undefined if that was not stored. */
 export function readJoinCodeCreation(directory: string, id: string): number | undefined {
   return readJson(fleetPaths(directory).creation(id), z.object({ at: z.number() }))?.at
 }

@@ -160,7 +160,7 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
   const publicationOf = (kind: FragmentKind) => publications.find((one) => one.kind === kind)
   const projectsFor = (kind: FragmentKind): readonly NodeId[] =>
     kind === 'core' ? [...new Set(components.projects?.())] : []
-  /** Where no lookup finds enough nodes, these stand in. Agents up to 0.5.0 answer no DHT queries in a private network. */
+  /** Where no lookup finds enough nodes, these stand in. */
   const connected = (): NodeId[] => mesh.peers().slice(0, CANDIDATES)
   const cipherOf = (field: string) => createFileCipher(random, secret, `fragment-${field}`)
 

@@ -117,7 +117,7 @@ describe('a project', () => {
     expect(store.all().map(({ sender }) => sender)).toEqual(['volunteer-restored'])
   })
 
-  it('PER-8 keeps lasting fragments across a restart, including those that version 0.5.0 stored', async () => {
+  it('PER-8 keeps lasting fragments across a restart, including those in the file of other fragments', async () => {
     const { node, time } = await createHolderNetwork(0)
     const mesh = await node('project')
     const sign = () => signLastingFragment(createIdentity(systemRandom), time.now(), Uint8Array.of(1))

@@ -67,7 +67,7 @@ function nextOverride(
     : override
 }
 
-/** Omits the default, because older releases reject unknown fields in a stored override. */
+/** Omits the default. */
 function storedOptions({ keepTrafficRules }: OverrideOptions): OverrideOptions {
   return keepTrafficRules ? { keepTrafficRules } : {}
 }

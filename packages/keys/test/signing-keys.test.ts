@@ -56,7 +56,7 @@ describe('signing keys', () => {
     await ring.stop()
   })
 
-  it('KEY-1 a 90-day audit key from version 0.1.0 is replaced early and still signs the ID of its successor', async () => {
+  it('KEY-1 a stored 90-day audit key is replaced early and still signs the ID of its successor', async () => {
     const time = new VirtualTime()
     const store = await keyStore()
     const sealed: string[] = []

@@ -229,7 +229,7 @@ export const BAD_RESPONSE_PENALTY = 30
 export const RATE_LIMIT_EXCEEDED_PENALTY = 0.25
 /** Penalty for a chunk request over the byte limit. A peer that retries every 200 ms, as Askee does, is never blocked. */
 export const BYTE_LIMIT_EXCEEDED_PENALTY = 0.05
-/** Penalty for an oversized request or an unsupported protocol. It is low because older versions send a few of these. */
+/** Penalty for an oversized request or an unsupported protocol. It is low because an honest peer may ask one that is starting. */
 export const REFUSED_REQUEST_PENALTY = 2
 export const PEER_BAN_MS = 10 * MINUTE
 /** Maximum number of blocked peers tracked. */
@@ -243,16 +243,12 @@ export const MAX_GOSSIP_BYTES = 64 * KIB
  */
 export const MAX_GOSSIP_RPC_BYTES = 4 * MIB
 
-/** Maximum bytes of a block transferred per request. Agents up to 0.4 always transfer this many. */
+/** Maximum bytes of a block transferred per request. */
 export const BLOCK_CHUNK_BYTES = MIB
 /** Default limit on the size of a fetched block. */
 export const DEFAULT_MAX_BLOCK_BYTES = 64 * MIB
 /** Hard limit on the size of a block, equal to the largest allowed task output. */
 export const HARD_MAX_BLOCK_BYTES = 1024 * MIB
-/** Concurrent requests for whole chunks per peer, across all blocks. */
-export const CONCURRENT_CHUNKS_PER_PEER = 8
-/** Timeout of a request for a whole chunk, which takes 7 minutes at 20 kbit/s. */
-export const BLOCK_CHUNK_TIMEOUT_MS = 10 * MINUTE
 /** Timeout of a request for a piece. A piece takes a fraction of a second, but its provider may delay it for 20 s. */
 export const BLOCK_PIECE_TIMEOUT_MS = MINUTE
 /** How long a download continues while a connected provider does not respond at all. */

@@ -1,13 +1,20 @@
-import { type Digest, digestOf, type NodeId, silentLogger, systemRandom, utf8 } from '@askee/core'
+import {
+  type Digest,
+  digestOf,
+  type NodeId,
+  type RequestHandler,
+  silentLogger,
+  systemRandom,
+  utf8,
+} from '@askee/core'
 import { createMemoryBlockStore, VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { encodeBlockRequest } from '../src/blocks/protocol.ts'
+import { decodePieceResponse, encodePieceRequest } from '../src/blocks/piece-protocol.ts'
 import { BlockServer, type BlockServerComponents, type BlockServerInit } from '../src/blocks/serving.ts'
 import {
   BLOCK_BURST_BYTES,
   BLOCK_BYTES_PER_SECOND,
   BLOCK_CHUNK_BYTES,
-  CONCURRENT_CHUNKS_PER_PEER,
   DEFAULT_MAX_BLOCK_BYTES,
   INITIAL_BLOCK_BACKOFF_MS,
 } from '../src/defaults.ts'
@@ -18,9 +25,24 @@ const other = 'other' as NodeId
 /** Digest of a fake block of the maximum size. It has no data, because copying real bytes would take seconds. */
 const LARGE = digestOf(utf8('large'))
 
+const BLOCKS_AT_ONCE = 8
+
+function encodeBlockRequest(digest: Digest, offset: number): Uint8Array {
+  const flags = { mayCompress: false, maySlice: false, isThrottled: false }
+  return encodePieceRequest({ digest, offset, length: BLOCK_CHUNK_BYTES, ...flags })
+}
+
+/** Returns a function that requests a piece from a new server, and returns its content. */
 function createBlockServer(components: BlockServerComponents, init: BlockServerInit) {
-  const server = new BlockServer(components, init)
-  return server.serveChunk.bind(server)
+  let handler: RequestHandler
+  new BlockServer(components, init).open({
+    handle(_protocol, _limits, registered) {
+      handler = registered
+      return () => {}
+    },
+  })
+  return async (from: NodeId, body: Uint8Array, signal = new AbortController().signal) =>
+    Uint8Array.from(decodePieceResponse(await handler({ from, body, signal }))?.data ?? [-1])
 }
 
 function serving() {
@@ -54,7 +76,7 @@ describe('serving blocks', () => {
     const { store, reads, serve, offences } = serving()
     const block = systemRandom.bytes(BLOCK_CHUNK_BYTES + 10)
     const digest = await store.put(block)
-    expect((await serve(peer, encodeBlockRequest(digest, BLOCK_CHUNK_BYTES))).subarray(4)).toEqual(
+    expect(await serve(peer, encodeBlockRequest(digest, BLOCK_CHUNK_BYTES))).toEqual(
       block.subarray(BLOCK_CHUNK_BYTES),
     )
     expect(reads).toEqual([[BLOCK_CHUNK_BYTES, 10]])
@@ -71,7 +93,7 @@ describe('serving blocks', () => {
     for (let i = 0; i < 60; i++) await serve(peer, encodeBlockRequest(digest, 9e8)).catch(() => undefined)
     expect(offences.isBlocked(peer)).toBe(true)
     const empty = await store.put(new Uint8Array(0))
-    expect(await serve(other, encodeBlockRequest(empty, 0))).toEqual(new Uint8Array(4))
+    expect(await serve(other, encodeBlockRequest(empty, 0))).toEqual(new Uint8Array(0))
   })
 
   it('NET-5 rate-limits each peer by bytes, so that thousands of small blocks are not refused', async () => {
@@ -134,7 +156,7 @@ describe('serving blocks', () => {
     let given = 0
     for (let passed = 0; passed < 4000; passed += INITIAL_BLOCK_BACKOFF_MS) {
       // Each concurrent request is refused once before it backs off.
-      for (let slot = 0; slot < CONCURRENT_CHUNKS_PER_PEER; slot++) while (await ask(peer)) given++
+      for (let slot = 0; slot < BLOCKS_AT_ONCE; slot++) while (await ask(peer)) given++
       await time.advance(INITIAL_BLOCK_BACKOFF_MS)
     }
     expect(given).toBeLessThan((BLOCK_BURST_BYTES + 4 * BLOCK_BYTES_PER_SECOND) / BLOCK_CHUNK_BYTES)

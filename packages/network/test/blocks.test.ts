@@ -2,7 +2,7 @@ import { constants, zstdDecompressSync } from 'node:zlib'
 import { type BlockStore, type Digest, digestOf, systemRandom, utf8 } from '@askee/core'
 import { createMemoryBlockStore, eventually } from '@askee/core/testing'
 import { afterEach, describe, expect, it } from 'vitest'
-import { compressChunk, decompressChunk } from '../src/blocks/protocol.ts'
+import { compressChunk, decompressChunk } from '../src/blocks/compression.ts'
 import { BLOCK_CHUNK_BYTES } from '../src/defaults.ts'
 import { createLoopbackNode, randomNodeId } from './nodes.ts'
 

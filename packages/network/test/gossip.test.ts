@@ -191,7 +191,7 @@ describe('gossip bursts', () => {
     await eventually(() => received.has('after'))
   })
 
-  it('NET-3 splits a large RPC into batches that older versions accept', () => {
+  it('NET-3 splits a large RPC into batches that other implementations accept', () => {
     const message = (bytes: number) => ({ data: new Uint8Array(bytes) })
     const messages = [...Array.from({ length: 100 }, () => message(1200)), message(65_536), message(1)]
     const pieces = splitIntoBatches(messages)

@@ -30,7 +30,7 @@ it('NET-1 replaces a connection whose multiplexer the peer has given up', async 
   onTestFinished(() => peer.stop())
   const first = await node.dial(peer.getMultiaddrs())
   await eventually(() => peer.getConnections().length > 0)
-  // This is what 0.6.0 does after more than 10 early streams.
+  // This is what unpatched libp2p does after more than 10 early streams.
   muxerOf(peer.getConnections()[0] as Connection).abort(new Error('too many early streams'))
   await eventually(() => muxerOf(first).status === 'closed')
   expect(first.status).toBe('aborted')

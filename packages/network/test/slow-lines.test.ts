@@ -21,7 +21,6 @@ import {
   encodePieceResponse,
   PIECE_PROTOCOL,
 } from '../src/blocks/piece-protocol.ts'
-import { encodeBlockRequest } from '../src/blocks/protocol.ts'
 import { BlockServer } from '../src/blocks/serving.ts'
 
 // Virtual time does not wait for Node's thread pool.
@@ -43,7 +42,6 @@ async function createProvider({
   mbps = 1,
   roundTrip = 50,
   bytes = 3 * MIB,
-  isLegacy = false,
   createContent = (size: number): Uint8Array => systemRandom.bytes(size),
 } = {}) {
   const time = new VirtualTime()
@@ -61,7 +59,6 @@ async function createProvider({
     isPaused: false,
     isCut: false,
     isLying: false,
-    /** As 0.6.0 does. */
     ignoresSliceFlag: false,
     extraDelay: 0,
     sent: 0,
@@ -92,7 +89,6 @@ async function createProvider({
       state.requests++
       await time.sleep(roundTrip / 2, signal)
       if (state.isCut) throw new AskeeError('mesh/unreachable', 'cut')
-      if (isLegacy && protocol === PIECE_PROTOCOL) throw new AskeeError('mesh/unsupported-protocol', 'older')
       const response = await (handlers.get(protocol) as RequestHandler)({
         from: name as NodeId,
         body: state.ignoresSliceFlag
@@ -219,34 +215,6 @@ describe('a block on a slow line', () => {
     await time.advance(10 * plainTime)
     expect(await done).toBeLessThan(2.5 * plainTime)
   })
-
-  it('NET-8 arrives once from a released provider, although each chunk takes minutes', async () => {
-    const { time, state, connect, plainTime, bytes } = await createProvider({
-      mbps: 0.05,
-      isLegacy: true,
-      bytes: 6 * MIB,
-    })
-    const done = connect()()
-    await time.advance(2 * plainTime)
-    await done
-    expect(state.sent).toBeLessThan(1.01 * bytes)
-  })
-
-  it.for([
-    [100, 4],
-    [9000, 1],
-  ] as const)(
-    'NET-8 goes to a released peer whose first chunk took %d ms in groups of %d',
-    async ([elapsed, count]) => {
-      const { time, server, digest } = await createProvider({ bytes: 6 * MIB })
-      const request = (chunk: number) =>
-        server.serveChunk('peer' as NodeId, encodeBlockRequest(digest, chunk * MIB))
-      await request(0)
-      await time.advance(elapsed)
-      const responses = await Promise.allSettled([1, 2, 3, 4].map(request))
-      expect(responses.filter(({ status }) => status === 'fulfilled')).toHaveLength(count)
-    },
-  )
 })
 
 describe('a compressible block on a slow line', () => {

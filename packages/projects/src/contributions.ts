@@ -17,7 +17,7 @@ const helpedJobSchema = z.object({
   purpose: z.string(),
   contributed: z.int(),
   progress: jobProgressSchema.nullable(),
-  /** When this computer first worked for the job. Versions up to 0.6.0 did not store it. */
+  /** When this computer first worked for the job. A stored entry may lack it. */
   began: z.number().optional(),
   ended: z.number().nullable(),
 })

@@ -3,7 +3,6 @@ import {
   type Clock,
   decode,
   encode,
-  errorCode,
   errorText,
   type Logger,
   type Mesh,
@@ -120,9 +119,7 @@ export class CreditNames implements Startable {
           { project, error: errorText(error) },
           'a project did not confirm the name for its thanks',
         )
-        // An older project holds no name, and is asked again when it connects. One that is starting gives the same error.
-        const isOlder = errorCode(error) === 'mesh/unsupported-protocol' && retryDelay >= RETRY_DELAY.max
-        if (signal.aborted || isOlder) return
+        if (signal.aborted) return
         const next = Math.min(RETRY_DELAY.max, RETRY_DELAY.factor * retryDelay)
         this.#retries.set(
           project,

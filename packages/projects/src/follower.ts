@@ -24,8 +24,8 @@ const MAX_POLL_DELAY = HOUR
 const INTERACTIVE_TIMEOUT = 8 * SECOND
 /** For a live display, the pause between polls is this share of the time since the last task or verdict, within these limits. */
 const LIVE_PAUSE = { share: 0.25, min: 3 * SECOND, max: 30 * SECOND }
-/** The pause for a project that names no interval, because its version lists all tasks for a request every second. */
-const LEGACY_INTERVAL = 15 * SECOND
+/** The pause for a project that names no interval, because it has not admitted this computer. */
+const DEFAULT_INTERVAL = 15 * SECOND
 /** How long a live display follows a job after this computer's last task or verdict. */
 const LIVE_PERIOD = 10 * MINUTE
 
@@ -182,7 +182,7 @@ export class ProjectFollower implements Startable {
       .then(({ jobs, volunteer }) => {
         contributions.recordProgress(requester, campaigns, jobs)
         contributions.recordReport(requester, volunteer)
-        this.#intervals.set(requester, volunteer?.interval ?? LEGACY_INTERVAL)
+        this.#intervals.set(requester, volunteer?.interval ?? DEFAULT_INTERVAL)
       })
       .catch((error: unknown) =>
         logger.debug({ requester, error: errorText(error) }, 'no news from a project'),

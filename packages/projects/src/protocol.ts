@@ -53,7 +53,7 @@ export type VolunteerReport = z.output<typeof volunteerReportSchema>
 
 const jobReportSchema = jobProgressSchema.extend({
   id: idSchema,
-  /** The position of the campaign's first task in the job. Projects up to 0.5.0 omit it. */
+  /** The position of the campaign's first task in the job. */
   offset: z.int().min(0).optional(),
 })
 
@@ -64,7 +64,7 @@ export const updateResponseSchema = z.object({
   jobs: z.array(jobReportSchema.nullable()).max(MAX_JOBS),
   /** A code that the volunteer may share. Only a project that is open to the public has one. */
   code: invitationCodeSchema.optional().catch(undefined),
-  /** Null unless the volunteer is admitted. Projects up to 0.5.0 omit it. */
+  /** Null unless the volunteer is admitted. */
   volunteer: volunteerReportSchema.nullish().catch(undefined),
 })
 export type UpdateResponse = z.output<typeof updateResponseSchema>

@@ -115,6 +115,7 @@ function refusalText(error: unknown, self: NodeId): string {
   if (code === 'recovery/full') {
     return `has no more room for this computer. Its owner can free space on its disk, or allow more on that computer: askee recovery keep-for ${self} --storage-gb SIZE`
   }
-  if (errorCode(error) === 'mesh/unsupported-protocol') return 'runs an older version, which keeps no backups'
+  if (errorCode(error) === 'mesh/unsupported-protocol')
+    return 'keeps no backups: it is starting, or its Askee must be updated'
   return `cannot be reached: ${errorText(error)}`
 }

@@ -46,8 +46,6 @@ export interface RequesterComponents {
   readonly stopped?: ReadonlySet<NodeId>
   /** Why each node is excluded or on probation. Default: none is. */
   readonly restrictions?: Pick<CampaignTrustStore, 'restriction' | 'onRestrictionChange' | 'standing'>
-  /** The claim with which a node last greeted this one. */
-  readonly greetingOf?: (node: NodeId) => PersonalityClaim | undefined
   /** Verifies a personality's announcement, and finds its previous one. Without it, no standing moves. */
   readonly verifyPersonality?: (announcement: Uint8Array) => [PersonalityClaim, PersonalityClaim | undefined]
   /** The effects of other requesters' zone notices. They apply only to campaigns with a referee. */

@@ -58,7 +58,7 @@ import { type RequesterInit, type ResolvedRequesterInit, resolveRequesterInit } 
 import { runCooperatively, runGeneratorToEnd } from './journal/generators.ts'
 import type { JournaledCampaign } from './journal/journal.ts'
 import { startAnnouncingCampaign } from './protocol/announcer.ts'
-import { registerRequesterHandlers } from './protocol/handlers.ts'
+import { postponeOffers, registerRequesterHandlers } from './protocol/handlers.ts'
 import { registerLostWorkHandler } from './protocol/lost-work.ts'
 import { type Components, openServices, type Services } from './services.ts'
 import { mayFetchBlock, recordServing } from './transfers/block-access.ts'
@@ -93,11 +93,13 @@ class JournalingRequester implements Requester {
   /** Nodes that registered for any campaign. */
   readonly #registered = new Set<NodeId>()
   readonly #cleanup: (() => void)[] = []
+  readonly #endPostponement: () => void
   #services: Services | null = null
 
   constructor(components: Components, init: RequesterInit) {
     this.#components = components
     this.#init = resolveRequesterInit(init)
+    this.#endPostponement = postponeOffers(components.mesh)
     this.#routes = components.routes ?? createRouter()
     this.admission = new AdmissionRegistry(components, () =>
       this.#campaigns.running().map((campaign) => modeOf(this.admission, campaign)),
@@ -127,7 +129,7 @@ class JournalingRequester implements Requester {
       carryOut: this.#carryOut.bind(this),
     })
     const { ctx, queue, database, journal, outputs, monitor } = this.#services
-    const { admissions, checkpoints, agreedCheckpoints } = this.#services
+    const { admissions, agreedCheckpoints } = this.#services
     // Volunteers may reconnect while the campaigns are being loaded.
     this.#cleanup.push(mesh.onPeer((peer, state) => monitor[state](peer)))
     for (const stored of journal.load()) {
@@ -146,6 +148,7 @@ class JournalingRequester implements Requester {
         components.logger.debug({ error: errorText(error) }, 'some exit codes were not read'),
       )
     const reputation = createJournalReputationSource(database, components.reputation)
+    this.#endPostponement()
     this.#cleanup.push(
       ...registerRequesterHandlers({ ...ctx, reputation, routes: this.#routes }),
       admissions.open(
@@ -155,7 +158,6 @@ class JournalingRequester implements Requester {
       registerCampaignStatusHandler(ctx),
       registerImageTracker(ctx, (campaign, node) => admissions.addSource(campaign, node)),
       registerLostWorkHandler(ctx),
-      checkpoints.open(),
       agreedCheckpoints.open(),
       () => monitor.stop(),
       revocations?.onRevoked(({ tokens }) => monitor.revoked(tokens)) ?? (() => {}),
@@ -163,6 +165,7 @@ class JournalingRequester implements Requester {
   }
 
   async stop(): Promise<void> {
+    this.#endPostponement()
     const services = this.#services
     if (services === null) return
     this.#services = null

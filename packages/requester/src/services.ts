@@ -21,7 +21,6 @@ import { Referee } from './referee/referee.ts'
 import { AgreedCheckpointService } from './transfers/agreed-checkpoints.ts'
 import type { BlockOwners } from './transfers/block-access.ts'
 import type { CampaignBlockIndex } from './transfers/campaign-blocks.ts'
-import { LegacyCheckpointService } from './transfers/checkpoints.ts'
 import { OutputStore, type ResultQuota } from './transfers/outputs.ts'
 import { TransferMonitor } from './transfers/transfer-monitor.ts'
 import { AttributionStore } from './volunteers/attributions.ts'
@@ -77,14 +76,13 @@ export function openServices(components: Components, owner: Owner): Services {
   const attributions = new AttributionStore(database, (node) => admission.lineageOf(node).successor)
   const ctx = { ...components, ...shared, campaigns, attributions }
   const queue = new JobQueue(ctx, campaignBlocks)
-  const checkpoints = new LegacyCheckpointService(ctx)
   const agreedCheckpoints = new AgreedCheckpointService(ctx)
   const monitor = new WorkerMonitor(ctx, campaigns)
   const admissions = new AdmissionService(ctx, campaigns)
-  const delivery = new EffectSender(ctx, checkpoints, agreedCheckpoints, admissions)
+  const delivery = new EffectSender(ctx, agreedCheckpoints, admissions)
   const checking = new ResultChecker(ctx)
   const disputing = new DisputeResolver(ctx, () => checking.executor())
   const referee = new Referee(ctx, () => checking.executor())
-  const parts = { delivery, checkpoints, agreedCheckpoints, monitor, checking, disputing, referee }
+  const parts = { delivery, agreedCheckpoints, monitor, checking, disputing, referee }
   return { ctx, queue, database, log, journal, outputs, loop, campaignBlocks, admissions, ...parts }
 }

@@ -416,25 +416,6 @@ describe('deciding a task', () => {
     expect(state.accusations).toEqual([])
   })
 
-  it("CMP-3 accuses neither of two disagreeing nodes if one resumed from the other's checkpoint (f = 0)", () => {
-    open(1, 0)
-    for (const name of ['a', 'b']) join(name)
-    now += 3000
-    const [first] = assign() as [Lease]
-    const saved = { checkpoint: FAKE_DOCUMENT_DIGEST, bytes: 1, spent: 1 }
-    feed({ type: 'saved', node: first.node, lease: first.lease, saved })
-    expect(state.tasks[0]!.checkpoints.unconfirmed).toEqual(saved)
-    feed({ type: 'departed', node: first.node, reason: 'disconnected' })
-    const [second] = assign() as [Lease]
-    feed({ type: 'returned', node: first.node, leases: [first.lease] })
-    commit(first, 'x')
-    commit(second, 'y')
-    reveal(first, 'x')
-    reveal(second, 'y')
-    expect(state.tasks[0]!.outcome?.kind).toBe('undecidable')
-    expect(state.accusations).toEqual([])
-  })
-
   it('CMP-6 credits the agreed fuel only to the nodes that agreed', () => {
     for (const name of ['a', 'b', 'liar']) join(name)
     vote({ a: 'x', b: 'x', liar: 'lie' })

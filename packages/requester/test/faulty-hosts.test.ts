@@ -16,7 +16,7 @@ const HOSTS = ['faulty', 'a', 'b', 'c']
 interface Cluster {
   /** The host of each of the cluster's concurrent jobs. */
   readonly hosts?: readonly string[]
-  /** Whether nodes report their host, as they do after 0.4.0. A named host is then always wrong in the same way. */
+  /** Whether nodes report their host. A named host is then always wrong in the same way. */
   readonly isNamed?: boolean
 }
 

@@ -1,11 +1,9 @@
 /** Rare turns of events, for which the coordinator has one guard each. `test/mutation` finds guards without a test. */
-import { MEMORY_GUARD_TRAP } from '@askee/compute-protocol/memory-guard'
 import type { LeaseId, NodeId } from '@askee/core'
 import { MINUTE } from '@askee/core/units'
 import { describe, expect, it } from 'vitest'
 import { isFailureEstablished } from '../src/coordinator/leases/failures.ts'
 import { isLate } from '../src/coordinator/leases/lateness.ts'
-import { translatePeerEvent } from '../src/coordinator/leases/older-peers.ts'
 import { observationForLostLease } from '../src/coordinator/state/blame.ts'
 import type { OpenTask } from '../src/coordinator/state/task.ts'
 import { CoordinatorDriver, type Lease, outputDigestOf } from './support/coordinator-driver.ts'
@@ -76,20 +74,6 @@ describe('the coordinator', () => {
     ).toBe(false)
   })
 
-  it("takes the memory guard's trap for a volunteer's limit only on a peer that had less memory", () => {
-    const driver = new CoordinatorDriver({ base: { deadline: 1e12, hasLessMemory: true } })
-    driver.join('old')
-    driver.join('new', 'v8', 'c0', ['long-tasks'])
-    const translate = (node: string) =>
-      translatePeerEvent(driver.state, {
-        type: 'revealed',
-        node,
-        reveals: [{ vote: { trap: MEMORY_GUARD_TRAP } }],
-      } as never)
-    expect(translate('old')).toHaveProperty('reveals.0.failure')
-    expect(translate('new')).not.toHaveProperty('reveals.0.failure')
-  })
-
   it('PER-7 gives no task to the successor of an accused node', () => {
     const driver = new CoordinatorDriver({ f: 0 })
     driver.join('a')
@@ -145,12 +129,5 @@ describe('a dispute', () => {
     driver.feed({ type: 'disputed', task: 0, leases: [lease, 'other' as LeaseId], guilty, silent: [] })
     expect(driver.task()).toMatchObject({ dispute: { kind: 'running' } })
     expect(driver.state.accusations).toEqual([])
-  })
-
-  it("CMP-8 does not start if a node may have resumed from one other node's checkpoint", () => {
-    const { driver } = disagree((started) => {
-      Object.assign(started.task(), { checkpoints: { agreed: null, resumers: [], unconfirmed: {} } })
-    })
-    expect(driver.task()).toMatchObject({ dispute: { kind: 'none' } })
   })
 })

@@ -24,7 +24,6 @@ class Driver extends CoordinatorDriver {
     super({
       wallTime: 8 * HOUR,
       deadline: 90 * DAY,
-      base: { deadline: DAY, hasLessMemory: false },
       ...config,
     })
     for (const name of names) this.arrive(name)
@@ -164,14 +163,6 @@ describe('a campaign that expires only when it stalls', () => {
     expect(driver.state.phase).toBe('running')
     driver.sweep(1)
     expect(driver.state.phase).toBe('expired')
-  })
-
-  it('CMP-1 assigns no work to older nodes once the unextended deadline, the only one that they know, has passed', () => {
-    const driver = new Driver([], { f: 0, count: 9, base: { deadline: HOUR, hasLessMemory: false } })
-    driver.now = HOUR
-    driver.join('older')
-    driver.arrive('newer')
-    expect(new Set(driver.assign().map(({ node }) => node))).toEqual(new Set(['newer']))
   })
 })
 

@@ -13,7 +13,7 @@ const [A, B, C] = ['a', 'b', 'c'] as [NodeId, NodeId, NodeId]
 const PROJECT = 'project' as NodeId
 
 /** A project whose private invitation has one place, which A has taken as an own machine with the personality `p`. */
-function createProject(greetings = new Map()) {
+function createProject() {
   const clock = new VirtualTime()
   const ports = { clock, timers: clock, logger: silentLogger }
   const trust = createTrustStore({ ...ports, database: openDatabase(':memory:', TRUST_MIGRATIONS) })
@@ -22,7 +22,6 @@ function createProject(greetings = new Map()) {
       ...ports,
       identity: { id: PROJECT } as Identity,
       restrictions: trust,
-      greetingOf: (node) => greetings.get(node),
       verifyPersonality: (bytes) => [JSON.parse(fromUtf8(bytes)), undefined],
     },
     () => [],
@@ -182,23 +181,6 @@ describe('a restored personality', () => {
     lie(B)
     decide(B, 'blocked')
     expect([apply(A, { personality: 'p', since: 3 }), decide(A, null)]).toEqual(['blocked', 'quarantined'])
-  })
-
-  it('PER-7 moves to a node of 0.3.0 only when it applies after its greeting', () => {
-    const greetings = new Map()
-    const { admission, status } = createProject(greetings)
-    const claim = { personality: 'p' as NodeId, node: B, since: 2 }
-    const apply = () => admission.apply(B, { v: 2, name: null, invitations: [], certificate: null })
-    // The consent behind this application may be revoked before the greeting.
-    apply()
-    const changed: unknown[] = []
-    admission.onChange((node) => changed.push(node))
-    admission.recordGreeting(claim, { ...claim, node: A, since: 1 })
-    greetings.set(B, claim)
-    expect([A, B].map(status)).toEqual(['admitted', 'invitation-needed'])
-    expect(changed).toEqual([B])
-    apply()
-    expect([A, B].map(status)).toEqual(['retired', 'admitted'])
   })
 
   it('PER-7 leaves a node whose clock was years ahead', () => {

@@ -17,13 +17,13 @@ function requireAudit(driver: BufferedDriver): void {
 }
 
 describe("a volunteer's buffer", () => {
-  it('CMP-13 holds 16 hours of work, unless the volunteer runs an older release', () => {
+  it('CMP-13 holds 16 hours of work, unless the volunteer has no buffer', () => {
     const driver = new BufferedDriver('a', { count: 100 })
-    driver.arrive('older', ['long-tasks'])
+    driver.arrive('tab', ['long-tasks'])
     driver.start().now += HOUR
     driver.finish(driver.held('a').slice(0, 2))
     driver.round()
-    expect([driver.held('a').length, driver.held('older').length]).toEqual([17, 2])
+    expect([driver.held('a').length, driver.held('tab').length]).toEqual([17, 2])
   })
 
   it('CMP-13 holds only the tasks that can finish before the consent expires, and grows with a renewal', () => {

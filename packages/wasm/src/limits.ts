@@ -3,7 +3,7 @@
  * admitted module after instrumentation. They also keep the time for admission linear in the size of the module.
  */
 export const ADMISSION_LIMITS = {
-  /** Maximum module size. Nodes of earlier releases accept only 16 MiB. */
+  /** Maximum module size. */
   moduleBytes: 128 * 1024 * 1024,
   /**
    * After instrumentation, a module may have this size or `growth` times its original size, whichever is larger.

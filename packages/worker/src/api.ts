@@ -40,7 +40,7 @@ export interface Worker extends Startable {
   hasUncovered(requester: NodeId): boolean
   /** What that campaign asks for. */
   uncoveredWork(requester: NodeId): WorkRequest | undefined
-  /** Whether a connected requester admits this node. Undefined until it answers, and for requesters of earlier versions. */
+  /** Whether a connected requester admits this node. Undefined until it answers. */
   admissionOf(requester: NodeId): AdmissionStatus | undefined
   /** This node's standing with a connected requester. Undefined until it answers. */
   standingWith(requester: NodeId): Standing | undefined

@@ -1,4 +1,3 @@
-import type { ProtocolFeature } from '@askee/compute-protocol/features'
 import type { TransferTracker } from '@askee/compute-protocol/transfers'
 import type { Milliseconds, NodeId } from '@askee/core'
 import type { WorkerComponents } from './components.ts'
@@ -29,7 +28,10 @@ export interface WorkerContext extends WorkerComponents {
   readonly stopping: () => AbortSignal
   /** Whether the governor currently allows no new work. */
   readonly isPaused: () => boolean
-  readonly supports: (requester: NodeId, feature: ProtocolFeature) => boolean
+  /** Whether the requester has accepted an offer since it connected. */
+  readonly isRegisteredWith: (requester: NodeId) => boolean
+  /** Whether the requester's response to an offer showed a release that this one does not work with. */
+  readonly isOutdated: (requester: NodeId) => boolean
   /** The heartbeat interval that the requester set last, or 0. It grows with the pool, and also paces other messages. */
   readonly intervalOf: (requester: NodeId) => Milliseconds
 }

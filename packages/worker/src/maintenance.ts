@@ -1,6 +1,5 @@
 import { errorText, type Timestamp } from '@askee/core'
 import type { ExecutionContext } from './execution/execution.ts'
-import { markRenewableLeases } from './leases/lease-acceptor.ts'
 import { restoreDeferredResults } from './leases/restore.ts'
 import { endLeasesWithoutConsent } from './limits/consent-admission.ts'
 import type { HeartbeatSender } from './protocol/heartbeat.ts'
@@ -33,7 +32,6 @@ export class Maintenance {
     if (slept !== 0) this.#heartbeats.hurry()
     if (span !== 0) leases.step({ type: 'slept', now, span })
     endLeasesWithoutConsent(this.#context, leases.all())
-    markRenewableLeases(this.#context)
     const downloads = this.#context.transfers.list().filter(({ direction }) => direction === 'download')
     leases.step({ type: 'sweep', now, downloading: new Set(downloads.map(({ peer }) => peer)) })
     saved.prune((consent) => consents.hasEnded(consent), leases.state.live)

@@ -106,7 +106,8 @@ class VolunteerWorker implements Worker {
       runs: new RunRegistry({ leases, clock: components.clock }),
       ledger: () => this.#ledger,
       stopping: () => this.#abort.signal,
-      supports: (requester, feature) => this.#offers.supports(requester, feature),
+      isRegisteredWith: (requester) => this.#offers.releaseOf(requester) === 'supported',
+      isOutdated: (requester) => this.#offers.releaseOf(requester) === 'outdated',
       intervalOf: (requester) => this.#heartbeats.intervalOf(requester),
     }
     const swarm = new ImageSwarm(context)

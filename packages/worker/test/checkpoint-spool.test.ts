@@ -29,7 +29,7 @@ function createStore(maxBlocks = 100) {
   return { disk, store, spool }
 }
 
-const whole = await createStore().store.write(permit, checkpoint, 'chunks', () => false)
+const whole = await createStore().store.write(permit, checkpoint, () => false)
 
 describe('a checkpoint that is stored while it arrives', () => {
   it.each([4099, 4 * MIB, 9 * MIB])(

@@ -1,37 +1,11 @@
 import { signImageAccessTicket } from '@askee/compute-protocol/image-sources'
-import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
-import { AskeeError, digestOf, encode, type ProtocolName, utf8 } from '@askee/core'
+import { digestOf, encode, utf8 } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { expect, it, vi } from 'vitest'
 import type { WorkerContext } from '../src/context.ts'
 import { ImageSwarm } from '../src/data/image-swarm.ts'
 import type { Permit } from '../src/execution/consent-guard.ts'
-
-const { sources, directedSources } = COMPUTE_PROTOCOL_IDS
-
-it('NET-7 a volunteer does not take a restarting requester for an older one', async () => {
-  const found = { ticket: new Uint8Array(8), sources: [] }
-  const responses = new Map<ProtocolName, object>()
-  const request = async (_to: string, protocol: ProtocolName): Promise<Uint8Array> => {
-    const response = responses.get(protocol)
-    if (response === undefined) throw new AskeeError('mesh/unsupported-protocol', protocol)
-    return encode(response)
-  }
-  const bandwidth = { take() {}, correct() {} }
-  const swarm = new ImageSwarm({
-    mesh: { request },
-    gated: { check() {} },
-    bandwidth,
-    consents: { limitsOf: () => ({ clauses: ['shared-data'] }) },
-  } as unknown as WorkerContext)
-  const permit = { campaign: 'c', manifest: {} } as Permit
-  swarm.seed(permit, [], new Set())
-  const lookUp = () => swarm.sources(permit, 1, new AbortController().signal)
-  await expect(lookUp()).rejects.toMatchObject({ code: 'mesh/unsupported-protocol' })
-  responses.set(sources, found).set(directedSources, { ...found, seed: false, forward: false })
-  expect(await lookUp()).toMatchObject({ seed: false })
-})
 
 it.each([
   ['program', ['shared-data'], false],

@@ -71,7 +71,7 @@ function pass(span: number): void {
 }
 
 describe('the work buffer', () => {
-  it('CMP-13 keeps waiting leases for hours, but hands back those of an older requester', () => {
+  it('CMP-13 keeps waiting leases for hours, but hands back those that are not buffered', () => {
     assign('a', [0, 1])
     assign('b', [0], { isBuffered: false })
     pass(12 * HOUR)

@@ -35,7 +35,10 @@ import {
   type EphemeralKeys,
   hashHandshake,
 } from '../../../packages/keys/src/sessions/schedule.ts'
-import { encodeBlockRequest, encodeBlockResponse } from '../../../packages/network/src/blocks/protocol.ts'
+import {
+  encodePieceRequest,
+  encodePieceResponse,
+} from '../../../packages/network/src/blocks/piece-protocol.ts'
 import { gossipMessageId } from '../../../packages/network/src/gossip-service.ts'
 import { encodeRecord, toDhtKey } from '../../../packages/network/src/records/codec.ts'
 import {
@@ -226,8 +229,8 @@ function documents() {
 
 function frames() {
   const body = utf8('a body')
-  const protocol = '/askee/block/1'
-  const head = encodeRequestHead(protocol, 10_000, 1_048_580)
+  const protocol = '/askee/block/3'
+  const head = encodeRequestHead(protocol, 10_000, 1_048_585)
   const none = new Uint8Array(0)
   return {
     request: {
@@ -235,7 +238,7 @@ function frames() {
       id: 7,
       protocol,
       deadline: 10_000,
-      largestAnswer: 1_048_580,
+      largestAnswer: 1_048_585,
       body: hex(body),
     },
     answer: {
@@ -269,8 +272,28 @@ function mesh() {
     block: {
       digest,
       offset: 0,
-      request: hex(encodeBlockRequest(digest, 0)),
-      answer: hex(encodeBlockResponse(block.byteLength, block)),
+      length: 4096,
+      flags: 1,
+      request: hex(
+        encodePieceRequest({
+          digest,
+          offset: 0,
+          length: 4096,
+          mayCompress: true,
+          maySlice: false,
+          isThrottled: false,
+        }),
+      ),
+      answer: hex(
+        encodePieceResponse({
+          total: block.byteLength,
+          sentAt: 5,
+          isCompressed: false,
+          isSlice: false,
+          isThrottled: false,
+          data: block,
+        }),
+      ),
     },
     record: {
       owner: WORKER.id,

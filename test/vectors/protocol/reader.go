@@ -221,9 +221,10 @@ func mesh(v any) {
 
 	block := at(v, "block")
 	asked := binary.BigEndian.AppendUint32(raw(block, "digest"), uint32(number(block, "offset")))
+	asked = append(binary.BigEndian.AppendUint32(asked, uint32(number(block, "length"))), byte(number(block, "flags")))
 	check("block request", bytes.Equal(asked, raw(block, "request")))
 	answer := raw(block, "answer")
-	check("block answer", int(binary.BigEndian.Uint32(answer)) == len(answer)-4 && bytes.Equal(sum(answer[4:]), raw(block, "digest")))
+	check("block answer", int(binary.BigEndian.Uint32(answer)) == len(answer)-9 && answer[8] == 0 && bytes.Equal(sum(answer[9:]), raw(block, "digest")))
 
 	record := at(v, "record")
 	body := verify("record", "askee/record/1", text(record, "owner"), raw(record, "bytes"))

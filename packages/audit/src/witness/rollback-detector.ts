@@ -108,7 +108,7 @@ export function createRollbackDetector(
     }
   }
 
-  /** Returns undefined if the witness sends no valid record of that log. Witnesses up to 0.6.0 send none. */
+  /** Returns undefined if the witness sends no valid record of that log. */
   async function fetchStartRecord(witness: NodeId, log: string): Promise<LogStartRecord | undefined> {
     try {
       const options = {

@@ -66,10 +66,7 @@ const MAX_SEQUENCE_GAP = 4096
 const SUSPICION_LIFETIME: Milliseconds = 86_400_000
 /** Session key renewal interval while this node is under attack. */
 const ATTACKED_RENEWAL: Milliseconds = 300_000
-/**
- * The only conversation in which this node presents tokens. Agents up to 0.6.0 forgive one outdated token a day, so a restore
- * that outdated a token in each of two conversations would raise their alarm.
- */
+/** The only conversation in which this node presents tokens, so that a restore outdates at most one for each partner. */
 const TOKEN_CONVERSATION = 'compute'
 /** The verification result for a message that lacks the markers that it should have. */
 const UNMARKED: MarkerVerificationResult = { score: 0, evidence: 3 }
@@ -199,7 +196,7 @@ export function createMarkerCodec(
     read(header, bytes) {
       const startedAt = clock.monotonic()
       if (!session.isMutual) {
-        // Count this as evidence, or a key thief could evade detection by posing as an older version.
+        // Count this as evidence, or a key thief could evade detection by posing as a node without markers.
         const content = PLAIN_ENCODING.read(header, bytes)
         if (isActive()) addEvidence(UNMARKED, startedAt)
         return content

@@ -38,7 +38,7 @@ const MAX_PARTNERS = 10_000
 const SEED_BYTES = 32
 export const storedPartnerListSchema = z.object({
   v: z.literal(1),
-  /** The source of this node's restore proofs. Versions up to 0.6.0 stored none. */
+  /** The source of this node's restore proofs. A file without one is migrated at the start. */
   seed: exactBytes(SEED_BYTES).optional(),
   partners: z.array(partnerMarkerStateSchema).max(MAX_PARTNERS),
 })
@@ -330,7 +330,7 @@ function emptyEvidence(): PartnerSuspicion {
   }
 }
 
-/** Versions up to 0.6.0 took a restore for a copy, and left an alarm open after they had accepted the suspect. */
+/** In a file without a seed, an alarm may stand for a restore, or may have stayed open after its suspect was accepted. */
 function hasObsoleteAlarm({ alarm, since }: PartnerMarkerState): boolean {
   return alarm !== null && (alarm.cause === 'copy' || since === null || since > alarm.at)
 }

@@ -12,7 +12,6 @@ export interface TelemetrySourceReport {
   readonly state: 'learning' | 'usual' | 'odd' | 'silent'
   readonly tier: RiskTier
   readonly events: number
-  /** Agents up to 0.6.0 omit it. */
   readonly first?: Timestamp | undefined
   readonly last: Timestamp
   /** Recent anomalous episodes, oldest first. */

@@ -77,7 +77,7 @@ export async function verifyFraudProof(
   if (module !== campaign.manifest.module) throw noFraud('the module is not that of the job')
   const { resources } = campaign.manifest
   const checkpoints = surveyModule(proof.module).exports.includes('run')
-  // Without a trace the node may be an older one, which gives such a module less memory.
+  // A receipt does not show that its node gave such a module the memory of its guard. A trace does.
   if (checkpoints && proof.from === null && proof.said.kind === 'receipts') throw noFraud('there is no trace')
   const memoryBytes = Math.max(resources.memoryBytes, readMemoryGuardLimit(proof.module) ?? 0)
   const options = { abi: 'askee', maxMemoryBytes: memoryBytes, checkpoints } as const

@@ -217,6 +217,7 @@ export class Cluster {
       prover?: Prover
       /** Whether the volunteer asks its requester for campaigns, like an agent. By default it awaits announcements. */
       asksForCampaigns?: boolean
+      onOffer?: (job: unknown, error?: unknown) => void
       isAwaitingWitness?: () => boolean
       /** What the volunteer presents when it asks for campaigns. */
       credentials?: () => Partial<WorkerCredentials>
@@ -250,6 +251,7 @@ export class Cluster {
         ...(options.prover && { prover: options.prover }),
         consents: options.gate?.(registry) ?? registry,
         ...(options.asksForCampaigns && { hasLiveConsent: (peer: NodeId) => registry.hasLiveConsent(peer) }),
+        ...(options.onOffer && { onOffer: options.onOffer }),
         isAwaitingWitness: options.isAwaitingWitness ?? (() => false),
         credentials: () => ({ name: null, secrets: [], certificate: null, ...options.credentials?.() }),
         endings: registry,
@@ -341,3 +343,14 @@ export function createCampaignSpec(count: number, spec: Partial<CampaignSpec> = 
     ...spec,
   }
 }
+
+/** An application without credentials. */
+export const PLAIN_APPLICATION = {
+  v: 3,
+  name: null,
+  invitations: [],
+  certificate: null,
+  personality: null,
+  instance: '',
+  isStopped: false,
+} as const

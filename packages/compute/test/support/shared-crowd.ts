@@ -37,9 +37,8 @@ import { createFunctionExecutor } from './function-executor.ts'
  * - `slow` takes 50 seconds to send a chunk.
  * - `withholding` offers no chunks.
  * - `vanishing` stops when it is about to receive its first chunk.
- * - `released` and its requester share only the first version of the request for sources.
  */
-export type CrowdRole = 'ordinary' | 'isolated' | 'lying' | 'slow' | 'withholding' | 'vanishing' | 'released'
+export type CrowdRole = 'ordinary' | 'isolated' | 'lying' | 'slow' | 'withholding' | 'vanishing'
 
 export interface SharedCrowdInit {
   readonly volunteers: number
@@ -125,7 +124,6 @@ export async function runSharedCrowd(init: SharedCrowdInit): Promise<SharedCrowd
       async request(to, protocol, body, options) {
         if (protocol === COMPUTE_PROTOCOL_IDS.directedSources) {
           member.role ??= init.roleOf?.(arrivals++) ?? 'ordinary'
-          if (member.role === 'released') throw new AskeeError('mesh/unsupported-protocol', protocol)
         }
         if (to !== identity.id && contact(own.id, to).role === 'withholding') return NO_CHUNKS
         return plain.request(to, protocol, body, options)

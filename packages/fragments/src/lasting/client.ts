@@ -108,14 +108,6 @@ export class LastingFragmentClient {
     return placement
   }
 
-  /** Whether a node answers these requests, as all releases after 0.4.0 do. */
-  async isSupportedBy(node: NodeId): Promise<boolean> {
-    return (
-      (await this.#request(node, FETCH_PROTOCOL, lastingDhtKey(node), new AbortController().signal)) !==
-      'failed'
-    )
-  }
-
   async #request(
     node: NodeId,
     protocol: ProtocolName,

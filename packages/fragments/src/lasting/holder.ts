@@ -165,7 +165,7 @@ export function createLastingHolder(components: LastingHolderComponents): Lastin
     const isProject = project?.admits() === true
     if (!isProject) tryWriteVolunteers([], volunteers?.all() ?? [])
     if (entries.size === 0 || permission() !== 'none') return
-    // Version 0.5.0 stored a project's copies in the file.
+    // The file may hold copies that belong in the project's store.
     const copies = all().filter(({ fragment }) => isProject && !volunteers?.get(keyOf(fragment)))
     tryWriteVolunteers(copies, [])
     trySave([])

@@ -12,7 +12,7 @@ import { type LastingFragment, lastingDhtKey, verifyLastingFragment } from './do
 
 /** An upper bound for what the disk stores with each fragment. */
 const ENTRY_OVERHEAD_BYTES = 160
-/** A known volunteer has no such limit: version 0.5.0 also sends others' fragments, which cannot be told from its own. */
+/** A known volunteer has no such limit, only its quota. */
 const MAX_PER_STRANGER = 16
 /** A volunteer publishes after each change, and otherwise at most four times a day. */
 const VOLUNTEER_WRITE_RATE = { burst: 30, perSecond: 1 / 600 }

@@ -33,7 +33,7 @@ export const rulesSchema = z.strictObject({
   metered: z.enum(['work', 'wait']),
   /** Work waits while one of these programs runs. Each is a name, a path or a folder. */
   programs: z.array(z.string().min(1).max(100)).max(100),
-  // The next two rules are absent while they are off, because earlier releases refuse rules that they do not know.
+  // The next two rules are absent while they are off, as in rules that were stored or signed without them.
   /** Keeps the machine from idle sleep while it works on mains power. */
   stayAwake: z.boolean().optional(),
   /** Work stops once the agent has sent and received this many GB in a calendar month. */

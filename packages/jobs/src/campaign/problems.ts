@@ -46,7 +46,8 @@ const WORDING: Readonly<Record<ProblemCause, readonly [text: string, advice: str
   ],
   browser: ['in a browser that cannot compute a task', 'The task needs a volunteer who has installed Askee.'],
   proofs: ['unable to prove answers', 'See: askee help researchers/checkers#proofs'],
-  outdated: ['without a feature that the job needs', 'Ask its owner to update Askee.'],
+  outdated: ['with an Askee that is too old for the job', 'Ask its owner to update Askee.'],
+  'project-outdated': ["with an Askee that is too new for this computer's", 'Update with: askee update'],
   clock: ["with a clock that differs from this computer's", 'Check the date and time on both.'],
   'identity-revoked': [
     "stopped by a revoked identity, its own or this computer's",

@@ -11,7 +11,7 @@ const MAX_PEERS = 10_000
 export interface PeerClocks {
   /** This node's time, in milliseconds since 1970, as a big-endian 64-bit integer. */
   encodeTime(): Uint8Array
-  /** Compares a peer's encoded time with this node's. Other bytes are ignored, because agents up to 0.6.0 send none. */
+  /** Compares a peer's encoded time with this node's. Bytes of another length are ignored. */
   compare(peer: NodeId, time: Uint8Array): void
   record(peer: NodeId, isSkewed: boolean): void
   isSkewed(peer: NodeId): boolean

@@ -27,7 +27,7 @@ const MAX_ANNOUNCEMENT_BYTES = Math.max(MAX_KEY_BUNDLE_BYTES, MAX_REVOCATION_BYT
  */
 const AUTHOR_RATE = 0.05
 const AUTHOR_BURST = 20
-/** Expected messages per second on the topic, for 100,000 nodes of earlier releases, which gossip two encryption keys daily. */
+/** Expected messages per second on the topic, for 100,000 nodes that each gossip two keys a day. */
 const EXPECTED_RATE = 3
 const CLOCK_SKEW = 5 * 60_000
 

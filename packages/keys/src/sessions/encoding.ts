@@ -30,7 +30,7 @@ export interface EncodingContext {
   readonly layers: EncryptionLayers
   /** A secret derived from the session keys, known only to the two sides and used only to choose the encoding. */
   readonly secret: Uint8Array
-  /** Whether the peer also supports negotiated message encodings. Older Askee versions do not. */
+  /** Whether the peer also supports negotiated message encodings. */
   readonly isMutual: boolean
 }
 

@@ -12,8 +12,8 @@ export const ACCEPTANCE_MESSAGE_TYPE = 'session-accept/1'
 
 const SECRET_BYTES = 32
 /**
- * Length of the marker that ends a handshake secret when the sender supports negotiated message encodings. Older Askee versions
- * send a fully random secret, which matches the marker with probability 2^-64.
+ * Length of the marker that ends a handshake secret when the sender supports negotiated message encodings. Any other sender
+ * has a fully random secret, which matches the marker with probability 2^-64.
  */
 const MARKER_BYTES = 8
 const MARKER_DOMAIN = 'askee/session-forms/1\0'
@@ -48,7 +48,7 @@ export function createHandshakeSecrets(layers: EncryptionLayers, random: Random)
 
 /**
  * Replaces the end of a handshake secret with a marker that signals support for negotiated message encodings. The secret keeps
- * 192 random bits, and the marker looks random to older Askee versions.
+ * 192 random bits, and the marker looks random to a peer without that support.
  * TLS 1.3 hides its downgrade marker in a similar way (RFC 8446, 4.1.3).
  */
 export function withEncodingMarker(secrets: HandshakeSecrets, sid: string): HandshakeSecrets {

@@ -17,8 +17,6 @@ export const PIECE_WINDOW: WindowProfile = {
   minWindow: 4 * KIB,
   initialWindow: 32 * KIB,
 }
-/** Whole chunks cannot keep a home's queue short. On a slow line they travel one at a time. */
-export const CHUNK_WINDOW: WindowProfile = { target: 1000, minPiece: MIB, minWindow: MIB, initialWindow: MIB }
 
 const MAX_WINDOW_BYTES = 8 * MIB
 /** How long one piece should occupy the line. */

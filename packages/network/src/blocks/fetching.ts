@@ -147,15 +147,14 @@ export class BlockFetcher {
 
   #remoteBlock(from: NodeId, digest: Digest, options: GetBlockOptions): RemoteBlock {
     const { clock, timers } = this.#components
-    const resetLink = (isLegacy: boolean): ProviderLink => {
-      const known = this.#links.get(from)
-      const link = isLegacy && known?.isLegacy ? known : new ProviderLink(this.#components, from, isLegacy)
+    const resetLink = (): ProviderLink => {
+      const link = new ProviderLink(this.#components, from)
       this.#links.set(from, link)
       return link
     }
     const link = (): ProviderLink => {
       const known = this.#links.get(from)
-      return known === undefined || known.isIdle ? resetLink(false) : known
+      return known === undefined || known.isIdle ? resetLink() : known
     }
     const isConnected = (): boolean => this.#components.isConnected(from)
     return new RemoteBlock({ clock, timers, link, resetLink, isConnected }, digest, {

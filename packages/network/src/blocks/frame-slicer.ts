@@ -1,8 +1,8 @@
 import { BoundedMap, type Digest } from '@askee/core'
 import { SECOND } from '@askee/core/units'
 import type { MeshParts } from '../parts.ts'
+import { compressChunk } from './compression.ts'
 import { FRAME_CONTENT_BYTES, MAX_COMPRESSION_RATIO, type PieceRequest } from './piece-protocol.ts'
-import { compressChunk } from './protocol.ts'
 
 const MAX_FRAMES = 64
 const FRAME_LIFETIME = 10 * SECOND

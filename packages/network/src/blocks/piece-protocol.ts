@@ -1,12 +1,13 @@
 import {
   AskeeError,
   type Digest,
+  digestToBytes,
   type Milliseconds,
   type ProtocolLimits,
   type ProtocolName,
+  toHex,
 } from '@askee/core'
 import { BLOCK_CHUNK_BYTES } from '../defaults.ts'
-import { decodeBlockRequest, encodeBlockRequest } from './protocol.ts'
 
 /**
  * The block transfer protocol, in which the receiver chooses the size of each piece. All numbers are big-endian.
@@ -46,7 +47,7 @@ export interface PieceRequest {
   readonly offset: number
   readonly length: number
   readonly mayCompress: boolean
-  /** Whether the response may be a slice of a larger frame. Agents up to 0.6.0 ignore it. */
+  /** Whether the response may be a slice of a larger frame. */
   readonly maySlice: boolean
   /** Whether the request had to wait for the receiver's bandwidth limit. */
   readonly isThrottled: boolean
@@ -74,7 +75,8 @@ export function encodePieceRequest({
   isThrottled,
 }: PieceRequest): Uint8Array {
   const body = new Uint8Array(REQUEST_BYTES)
-  body.set(encodeBlockRequest(digest, offset))
+  body.set(digestToBytes(digest))
+  viewOf(body).setUint32(32, offset)
   viewOf(body).setUint32(36, length)
   body[40] =
     (mayCompress ? FLAGS.compressed : 0) | (maySlice ? FLAGS.slice : 0) | (isThrottled ? FLAGS.throttled : 0)
@@ -95,7 +97,8 @@ export function decodePieceRequest(body: Uint8Array): PieceRequest {
   const mayCompress = (view.getUint8(40) & FLAGS.compressed) !== 0
   const maySlice = (view.getUint8(40) & FLAGS.slice) !== 0
   const isThrottled = (view.getUint8(40) & FLAGS.throttled) !== 0
-  return { ...decodeBlockRequest(body.subarray(0, 36)), length, mayCompress, maySlice, isThrottled }
+  const digest = toHex(body.subarray(0, 32)) as Digest
+  return { digest, offset: view.getUint32(32), length, mayCompress, maySlice, isThrottled }
 }
 
 export function encodePieceResponse({

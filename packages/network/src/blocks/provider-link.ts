@@ -1,8 +1,8 @@
 import { AskeeError, errorCode, type Mesh, type Milliseconds, type NodeId } from '@askee/core'
 import { SECOND } from '@askee/core/units'
-import { BLOCK_CHUNK_TIMEOUT_MS, BLOCK_PIECE_TIMEOUT_MS, CONCURRENT_CHUNKS_PER_PEER } from '../defaults.ts'
+import { BLOCK_PIECE_TIMEOUT_MS } from '../defaults.ts'
 import type { MeshParts } from '../parts.ts'
-import { CHUNK_WINDOW, DelayWindow, PIECE_WINDOW } from './delay-window.ts'
+import { DelayWindow, PIECE_WINDOW } from './delay-window.ts'
 import {
   decodePieceResponse,
   encodePieceRequest,
@@ -12,7 +12,6 @@ import {
   type PieceRequest,
   type PieceResponse,
 } from './piece-protocol.ts'
-import { decodeBlockResponse, encodeBlockRequest, getBlockProtocol } from './protocol.ts'
 
 export interface ProviderLinkComponents extends MeshParts<'clock'>, Pick<Mesh, 'request'> {
   /** Returns the total time for which the event loop has been busy. Default: 0. */
@@ -26,22 +25,17 @@ const MAX_LOCAL_DELAY: Milliseconds = 250
 
 /** Sends the piece requests of all downloads from one peer, in order and within one window. */
 export class ProviderLink {
-  /** Whether the peer has only the protocol with whole chunks. */
-  readonly isLegacy: boolean
   readonly #components: ProviderLinkComponents
   readonly #peer: NodeId
   readonly #window: DelayWindow
   readonly #waiting = new Set<{ readonly bytes: number; readonly grant: () => void }>()
   readonly #inFlight = { bytes: 0, pieces: 0 }
-  /** The peer's refusal of the protocol. It penalizes each such request, so the waiting ones are not sent. */
-  #unsupported: unknown
   #usedAt: Milliseconds
 
-  constructor(components: ProviderLinkComponents, peer: NodeId, isLegacy: boolean) {
-    this.isLegacy = isLegacy
+  constructor(components: ProviderLinkComponents, peer: NodeId) {
     this.#components = components
     this.#peer = peer
-    this.#window = new DelayWindow(isLegacy ? CHUNK_WINDOW : PIECE_WINDOW)
+    this.#window = new DelayWindow(PIECE_WINDOW)
     this.#usedAt = components.clock.monotonic()
   }
 
@@ -67,7 +61,7 @@ export class ProviderLink {
     signal: AbortSignal,
     isQueued: boolean,
   ): Promise<PieceResponse | undefined> {
-    if (isQueued && !this.isLegacy) return this.#send(piece, signal)
+    if (isQueued) return this.#send(piece, signal)
     const { clock, busyTime = () => 0 } = this.#components
     await this.#acquire(piece.length, signal)
     try {
@@ -91,33 +85,15 @@ export class ProviderLink {
   }
 
   async #send(piece: PieceRequest, signal: AbortSignal): Promise<PieceResponse | undefined> {
-    if (this.#unsupported !== undefined) throw this.#unsupported
-    const { request, clock } = this.#components
-    const { digest, offset, mayCompress } = piece
-    const { name, limits } = this.isLegacy
-      ? getBlockProtocol(mayCompress)
-      : { name: PIECE_PROTOCOL, limits: PIECE_PROTOCOL_LIMITS }
-    const timeout = this.isLegacy ? BLOCK_CHUNK_TIMEOUT_MS : BLOCK_PIECE_TIMEOUT_MS
-    const options = { signal, timeout, maxResponseBytes: limits.maxResponseBytes, repeatable: true }
+    const { request } = this.#components
+    const { digest } = piece
+    const { maxResponseBytes } = PIECE_PROTOCOL_LIMITS
+    const options = { signal, timeout: BLOCK_PIECE_TIMEOUT_MS, maxResponseBytes, repeatable: true }
     try {
-      if (!this.isLegacy)
-        return decodePieceResponse(await request(this.#peer, name, encodePieceRequest(piece), options))
-      const sentAt = clock.monotonic()
-      const response = decodeBlockResponse(
-        await request(this.#peer, name, encodeBlockRequest(digest, offset), options),
-      )
-      return (
-        response && {
-          total: response.total,
-          data: response.chunk,
-          sentAt,
-          isCompressed: mayCompress,
-          isSlice: false,
-          isThrottled: false,
-        }
+      return decodePieceResponse(
+        await request(this.#peer, PIECE_PROTOCOL, encodePieceRequest(piece), options),
       )
     } catch (error) {
-      if (errorCode(error) === 'mesh/unsupported-protocol' && !this.isLegacy) this.#unsupported = error
       if (errorCode(error) !== 'mesh/refused') throw error
       const { code } = (error as AskeeError<string, { code?: unknown }>).details
       if (code !== 'mesh/rate-limited' && code !== 'mesh/paused' && code !== 'mesh/not-found') throw error
@@ -140,9 +116,8 @@ export class ProviderLink {
   #grant(): void {
     const inFlight = this.#inFlight
     const limit = this.#window.limitAt(this.#components.clock.now())
-    const maxPieces = this.isLegacy ? CONCURRENT_CHUNKS_PER_PEER : MAX_PIECES_IN_FLIGHT
     for (const waiter of this.#waiting) {
-      const isFull = inFlight.bytes + waiter.bytes > limit || inFlight.pieces >= maxPieces
+      const isFull = inFlight.bytes + waiter.bytes > limit || inFlight.pieces >= MAX_PIECES_IN_FLIGHT
       if (isFull && inFlight.pieces > 0) return
       inFlight.bytes += waiter.bytes
       inFlight.pieces++

@@ -9,20 +9,20 @@ import {
 import { KIB, MIB } from '@askee/core/units'
 import { BLOCK_RETRY_PERIOD_MS, INITIAL_BLOCK_BACKOFF_MS, MAX_BLOCK_BACKOFF_MS } from '../defaults.ts'
 import type { MeshParts } from '../parts.ts'
+import { decompressChunk } from './compression.ts'
 import {
   FRAME_CONTENT_BYTES,
   MAX_COMPRESSION_RATIO,
   type PieceResponse,
   THROTTLED_WAIT,
 } from './piece-protocol.ts'
-import { decompressChunk } from './protocol.ts'
 import type { ProviderLink } from './provider-link.ts'
 
 export interface RemoteBlockComponents extends MeshParts<'clock' | 'timers'> {
   /** Returns the current link to the provider. */
   link(): ProviderLink
-  /** Replaces the link, because the path or the provider's protocol is not the one that it has measured. */
-  resetLink(isLegacy: boolean): void
+  /** Replaces the link, because the path may not be the one that it has measured. */
+  resetLink(): void
   isConnected(): boolean
 }
 
@@ -124,17 +124,12 @@ export class RemoteBlock {
       } catch (error) {
         this.#cancel()
         signal?.throwIfAborted()
-        const code = errorCode(error) ?? ''
-        if (code === 'mesh/unsupported-protocol' && !link.isLegacy) {
-          resetLink(true)
-          continue
-        }
-        const limit = LIMITS[code]
+        const limit = LIMITS[errorCode(error) ?? '']
         if (limit === undefined) throw error
         this.#report(0, offset, limit)
         if (limit !== 'stalled') respondedAt = clock.monotonic()
         else {
-          resetLink(false)
+          resetLink()
           // The first retry dials the provider again.
           const isGone = !isConnected() && (failures > 0 || this.#first === undefined)
           if (isGone || clock.monotonic() - respondedAt >= BLOCK_RETRY_PERIOD_MS) throw error
@@ -155,7 +150,7 @@ export class RemoteBlock {
     while (this.#pending.length === 0 || this.#requestedUntil < until) {
       const at = this.#requestedUntil
       // Aligned pieces let the provider decrypt each part of its file once.
-      const length = Math.min(total - at, size - (link.isLegacy ? 0 : at % size))
+      const length = Math.min(total - at, size - (at % size))
       const abort = new AbortController()
       const piece = this.#request(link, at, length, abort.signal, isRetry)
       // The error is handled when it is the piece's turn.
@@ -174,10 +169,8 @@ export class RemoteBlock {
   ): Promise<Piece> {
     const digest = this.#digest
     const { pace, compressed, maxBytes } = this.#options
-    const isWorthwhile =
-      !link.isLegacy && link.pieceBytes <= MAX_COMPRESSED_PIECE_BYTES && offset >= this.#compressFrom
-    const isProbe =
-      ++this.#requests % MAX_COMPRESSION_RATIO === 0 && this.#ratio > MAX_COMPRESSION_RATIO && !link.isLegacy
+    const isWorthwhile = link.pieceBytes <= MAX_COMPRESSED_PIECE_BYTES && offset >= this.#compressFrom
+    const isProbe = ++this.#requests % MAX_COMPRESSION_RATIO === 0 && this.#ratio > MAX_COMPRESSION_RATIO
     const mayCompress = !isProbe && (compressed ?? isWorthwhile)
     const isFrameStart = offset % FRAME_CONTENT_BYTES === 0
     if (isFrameStart && offset >= this.#compressFrom && (compressed ?? isWorthwhile))

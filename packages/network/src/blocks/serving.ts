@@ -1,17 +1,15 @@
 import {
   AskeeError,
   type BlockProgress,
-  BoundedMap,
   errorCode,
   type Mesh,
   type Milliseconds,
   type NodeId,
 } from '@askee/core'
-import { KIB, SECOND } from '@askee/core/units'
+import { KIB } from '@askee/core/units'
 import {
   BLOCK_BURST_BYTES,
   BLOCK_BYTES_PER_SECOND,
-  BLOCK_CHUNK_BYTES,
   BLOCK_REQUEST_COST_BYTES,
   BYTE_LIMIT_EXCEEDED_PENALTY,
   REFUSED_REQUEST_PENALTY,
@@ -21,6 +19,7 @@ import { PeerRateLimiter } from '../limits.ts'
 import type { MeshParts } from '../parts.ts'
 import type { PeerPenalties } from '../peer-penalties.ts'
 import { InboundRequestQuota } from '../requests/inbound-quota.ts'
+import { compressChunk } from './compression.ts'
 import { FrameSlicer } from './frame-slicer.ts'
 import {
   decodePieceRequest,
@@ -32,7 +31,6 @@ import {
   THROTTLED_WAIT,
 } from './piece-protocol.ts'
 import { PieceReader } from './piece-reader.ts'
-import { compressChunk, decodeBlockRequest, encodeBlockResponse, getBlockProtocol } from './protocol.ts'
 import { UploadSlots } from './upload-slots.ts'
 
 export interface BlockServerComponents extends MeshParts<'blocks' | 'clock' | 'timers'> {
@@ -43,12 +41,6 @@ export type BlockServerInit = Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing' | 
 
 /** A smaller block needs no upload slot. */
 const MIN_QUEUED_BLOCK_BYTES = 256 * KIB
-/**
- * An agent up to 0.4 requests a block's first chunk alone, and then four at once, which time out together after 30 s. After a
- * refusal it requests one at a time. So if its first chunk took `slow` or longer, chunks are served at least `gap` apart.
- */
-const LEGACY_CHUNK = { slow: 3 * SECOND, gap: SECOND }
-const MAX_LEGACY_UPLOADS = 4096
 
 /**
  * Serves locally stored blocks, with a byte rate limit per peer. Authorization, existence and the rate limit are checked before
@@ -63,9 +55,6 @@ export class BlockServer {
   readonly #reader: PieceReader
   readonly #slicer: FrameSlicer
   readonly #slots: UploadSlots
-  readonly #legacyUploads = new BoundedMap<string, { servedAt: Milliseconds; isSlow?: boolean }>(
-    MAX_LEGACY_UPLOADS,
-  )
   /** The times in responses count from here, so that they do not reveal the computer's uptime. */
   readonly #epoch: Milliseconds
 
@@ -86,21 +75,13 @@ export class BlockServer {
     return this.#slots.bytesPerSecond
   }
 
-  /** Registers the handlers of all block protocols, and returns a function that unregisters them. */
+  /** Registers the protocol's handler, and returns a function that unregisters it. */
   open(mesh: Pick<Mesh, 'handle'>): () => void {
-    const closers = [
-      mesh.handle(PIECE_PROTOCOL, PIECE_PROTOCOL_LIMITS, async ({ from, body, signal }) =>
-        this.#servePiece(from, decodePieceRequest(body), signal),
-      ),
-      ...[false, true].map((isCompressed) => {
-        const { name, limits } = getBlockProtocol(isCompressed)
-        return mesh.handle(name, limits, ({ from, body, signal }) =>
-          this.serveChunk(from, body, signal, isCompressed),
-        )
-      }),
-    ]
+    const close = mesh.handle(PIECE_PROTOCOL, PIECE_PROTOCOL_LIMITS, async ({ from, body, signal }) =>
+      this.#servePiece(from, decodePieceRequest(body), signal),
+    )
     return () => {
-      for (const close of closers) close()
+      close()
       this.#reader.clear()
       this.#slicer.clear()
       this.#slots.stop()
@@ -110,49 +91,10 @@ export class BlockServer {
   async #servePiece(from: NodeId, request: PieceRequest, signal: AbortSignal): Promise<Uint8Array> {
     const release = this.#pending.take(from, request.length)
     if (release === undefined) throw slowDown()
-    return encodePieceResponse(await this.#serve(from, request, signal, false).finally(release))
+    return encodePieceResponse(await this.#serve(from, request, signal).finally(release))
   }
 
-  /**
-   * Handles a request of an agent up to 0.4.
-   * @throws AskeeError `blocks/malformed`, `mesh/not-found` or `mesh/rate-limited`
-   */
-  async serveChunk(
-    from: NodeId,
-    body: Uint8Array,
-    signal?: AbortSignal,
-    mayCompress = false,
-  ): Promise<Uint8Array> {
-    const { clock } = this.#components
-    const request = {
-      ...decodeBlockRequest(body),
-      length: BLOCK_CHUNK_BYTES,
-      mayCompress,
-      maySlice: false,
-      isThrottled: false,
-    }
-    const key = `${from}/${request.digest}`
-    const upload = request.offset === 0 ? undefined : this.#legacyUploads.get(key)
-    if (upload !== undefined) {
-      const elapsed = clock.monotonic() - upload.servedAt
-      upload.isSlow ??= elapsed >= LEGACY_CHUNK.slow
-      if (upload.isSlow && elapsed < LEGACY_CHUNK.gap) throw slowDown()
-      upload.servedAt = clock.monotonic()
-    }
-    const { total, data } = await this.#serve(from, request, signal, true).catch((error: unknown) => {
-      throw errorCode(error) === 'mesh/paused' ? slowDown() : error
-    })
-    if (request.offset === 0 && total > BLOCK_CHUNK_BYTES)
-      this.#legacyUploads.set(key, { servedAt: clock.monotonic() })
-    return encodeBlockResponse(total, data)
-  }
-
-  async #serve(
-    from: NodeId,
-    request: PieceRequest,
-    signal: AbortSignal | undefined,
-    isLegacy: boolean,
-  ): Promise<PieceResponse> {
+  async #serve(from: NodeId, request: PieceRequest, signal: AbortSignal): Promise<PieceResponse> {
     const { clock } = this.#components
     const { digest, offset, mayCompress } = request
     const total = await this.#admit(from, request)
@@ -167,8 +109,7 @@ export class BlockServer {
     const charge = (bytes: number): void => {
       if (!this.#served.take(from, bytes)) throw slowDown()
     }
-    // Whole chunks leave in bursts, which say nothing about the uplink.
-    const needsSlot = !isLegacy && total >= MIN_QUEUED_BLOCK_BYTES
+    const needsSlot = total >= MIN_QUEUED_BLOCK_BYTES
     try {
       if (needsSlot) await this.#slots.acquire(from)
       const slice =
@@ -177,7 +118,7 @@ export class BlockServer {
           : undefined
       const plain = mayCompress && slice === undefined ? await read() : undefined
       const frame = plain && (await compressChunk(plain))
-      const isCompressed = frame !== undefined && (isLegacy || frame.byteLength < length)
+      const isCompressed = frame !== undefined && frame.byteLength < length
       const encoded = isCompressed ? frame : slice
       const readyAt = clock.monotonic()
       await this.#init.paceServing?.(from, digest, encoded?.byteLength ?? length, signal)

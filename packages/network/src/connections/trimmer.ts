@@ -113,7 +113,7 @@ export class ConnectionTrimmer {
       return (await request(peer.node, RELEASE_PROTOCOL, body, options))[0]
     } catch (error) {
       if (errorCode(error) !== 'mesh/unsupported-protocol') return RELEASE_RESPONSES.later
-      // An older agent cannot be asked. The end that opened the connection decides.
+      // A peer without the protocol cannot be asked. The end that opened the connection decides.
       if (peer.direction === 'inbound') return RELEASE_RESPONSES.needed
       const isIdle = peers.idleTime(peer) >= this.#init.period * RELEASE_PERIODS.idle
       return isIdle ? RELEASE_RESPONSES.agreed : RELEASE_RESPONSES.later

@@ -29,7 +29,6 @@ export function startAddressExchange(components: AddressExchangeComponents): () 
     notified.add(connection)
     const peer = connection.remotePeer.toString() as NodeId
     const options = { timeout: CONNECTION_NOTICE_TIMEOUT_MS, maxResponseBytes: 0 }
-    // Earlier releases lack the protocol.
     request(peer, PORT_PROTOCOL, Uint8Array.of(port >> 8, port), options).catch(() => undefined)
   }
 

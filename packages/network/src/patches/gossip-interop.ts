@@ -42,9 +42,8 @@ export function encodeSequenceNumber(sequenceNumber: bigint): Uint8Array {
 }
 
 /**
- * Patches gossipsub to interoperate with other implementations and with older Askee versions.
- * - Large RPCs are split, because go-libp2p ignores a peer that sends over 1 MiB in one RPC. Older Askee nodes ignore a peer
- *   whose RPC exceeds the maximum message size.
+ * Patches gossipsub to interoperate with other implementations.
+ * - Large RPCs are split, because go-libp2p ignores a peer that sends over 1 MiB in one RPC.
  * - Received messages are also marked as seen under libp2p's default id (author and sequence number), by which other
  *   implementations advertise them. Otherwise gossipsub would request them repeatedly, and lower an honest peer's score.
  * @returns a function to call for each message as it arrives, which settles the requests for its default id

@@ -1,7 +1,7 @@
 import { decode, type TopicName, type TopicRules } from '@askee/core'
 import { z } from 'zod'
 
-/** Gossip topic on which nodes announce their own addresses. Agents of the first release do not subscribe to it. */
+/** Gossip topic on which nodes announce their own addresses. */
 export const ADDRESSES_TOPIC: TopicName = '/askee/topic/addresses/1'
 
 /** Maximum addresses per announcement: enough for the node and two relays, each over IPv4 and IPv6, plus two more. */

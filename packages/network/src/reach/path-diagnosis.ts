@@ -16,7 +16,7 @@ export const PATH_LIMITS: ProtocolLimits = {
   burst: 10,
   concurrency: 4,
 }
-/** Agents up to 0.4 report nothing, so their upgrade is assumed to have failed after this time. */
+/** If a peer reports nothing, its upgrade is assumed to have failed after this time. */
 const REPORT_TIMEOUT_MS = 1.5 * DIRECT_DIAL_TIMEOUT_MS
 
 export interface PathDiagnosisComponents extends MeshParts<'libp2p' | 'clock'>, Pick<Mesh, 'request'> {

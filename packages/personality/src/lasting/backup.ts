@@ -87,7 +87,7 @@ export function mergeVersions(backup: Backup, versions: readonly PublishedVersio
   let merged = backup
   for (const { at, content } of versions.toSorted((a, b) => b.at - a.at)) {
     const { node, consentedAt, removed, rules, rulesAt = at, relationships } = content
-    // Version 0.5.0 records no removals, but omits the project from its later versions.
+    // A published backup without `removed` shows a removal by omitting the project from its later versions.
     if (removed === undefined && superseded.has(node)) continue
     if (removed === undefined) superseded.add(node)
     // A time far ahead would prevail over all later changes.

@@ -17,7 +17,7 @@ const projectSchema = z.object({
   addresses: z.array(z.string().max(512)),
   stun: stunServerSchema.nullable(),
   choices: volunteerChoicesSchema,
-  /** When the user last agreed. Version 0.5.0 omits it. */
+  /** When the user last agreed. Default: `consentedAt`. */
   at: z.number().optional(),
 })
 export type SavedProject = z.output<typeof projectSchema>

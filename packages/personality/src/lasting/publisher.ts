@@ -144,7 +144,7 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
 
   function readState(): State {
     const stored = file.read() ?? INITIAL
-    // Neither a lost file nor one of version 0.5.0 has the published content.
+    // Neither a lost file nor one without `backup` has the published content.
     if (stored === 'damaged') return { ...INITIAL, unseenUntil: now() + LASTING_FRAGMENT_LIFETIME }
     if (stored.backup !== undefined || stored.at === null) return stored
     return { ...stored, unseenUntil: stored.at + LASTING_FRAGMENT_LIFETIME }

@@ -30,7 +30,7 @@ export const replacementSchema = z.strictObject({
   v: z.literal(1),
   former: announcementField,
   next: announcementField,
-  /** Set once the project has confirmed. Version 0.6.0 refuses the field, because there a repetition could move a standing. */
+  /** Set once the project has confirmed. A repetition moves no standing. */
   isRepeat: z.literal(true).optional(),
 })
 

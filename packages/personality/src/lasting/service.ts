@@ -171,7 +171,7 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
           claims || restored ? [[requester, name ?? terms.purposes.join('; ')]] : [],
         ),
     )
-    // Version 0.5.0 did not record a code's addresses. They are the invitations' if only projects hold copies.
+    // A code's addresses may not be stored. They are the invitations' if only projects hold copies.
     const addresses =
       codeAddresses ?? (holders.every((node) => node in names) ? invitedAddresses().flat() : [])
     const unconfirmed = replacement.unconfirmed()

@@ -42,8 +42,6 @@ export interface PersonalityService extends Startable {
   verify(bytes: Uint8Array): [PersonalityAnnouncement, PersonalityAnnouncement | undefined]
   /** Applies a partner's verified announcement. */
   recognize(announced: PersonalityAnnouncement): void
-  /** The last announcement that a partner has made to this node. */
-  greetingOf(partner: NodeId): PersonalityAnnouncement | undefined
   readonly onPartnerMove: RelationshipStore['onMove']
   /** Lists partners, most recently seen first. */
   partners(): PartnerView[]
@@ -75,7 +73,7 @@ export interface PersonalityService extends Startable {
   genesis(): PersonalityGenesis
   /** As many of the most recent relationships as fit in a fragment. */
   recentRelationships(): readonly PartnerRelationship[]
-  /** The setting for fragments on disk. An `on` that was chosen in 0.4.0 or earlier covers only memory. */
+  /** The setting for fragments on disk. A stored `on` without it covers only memory. */
   diskSetting(): FragmentExchangeSettingRequest['setting']
   /** Stores the core fragments of a project's volunteers from now on. Returns what is needed to store their lasting ones. */
   holdFor(project: FragmentProject): FragmentProject & { readonly table: LastingFragmentTable }

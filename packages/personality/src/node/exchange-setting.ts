@@ -10,7 +10,7 @@ const stateSchema = fragmentExchangeSchema.extend({ coversDisk: z.literal(true).
 /** The user's setting for the exchange of fragments. */
 export interface ExchangeSetting {
   get(): Setting
-  /** The setting for fragments on disk. An `on` that was chosen in 0.4.0 or earlier covers only memory. */
+  /** The setting for fragments on disk. A stored `on` without it covers only memory. */
   forDisk(): Setting
   /** Whether the setting and the consents allow an exchange now. */
   isActive(): boolean

@@ -38,7 +38,6 @@ export function createGreetingSchedule(components: GreetingScheduleComponents): 
     }
     greeted.set(partner, { at: now + pause, pause: 2 * pause })
     greeting.greet(partner).catch((error: unknown) => {
-      // Older agents do not support greetings.
       logger.debug({ partner, error: errorText(error) }, 'a partner was not greeted')
     })
   }

@@ -14,8 +14,6 @@ import { assessRecovery, type PartnerGreeter } from '../index.ts'
 export type PersonalityRecoveryComponents = NodeContext & {
   readonly mesh: Pick<Mesh, 'peers' | 'onPeer'>
   readonly greeting: Pick<PartnerGreeter, 'greet'>
-  /** Default: any peer may be greeted. */
-  readonly mayGreet?: (peer: NodeId) => Promise<boolean>
   /** Called when a partner proves when this personality was created. */
   readonly onBirth: (birth: Timestamp) => Promise<void>
 }
@@ -54,7 +52,6 @@ export function createPersonalityRecovery(components: PersonalityRecoveryCompone
     if (asked.has(partner) || state.observations.length >= MAX_OBSERVATIONS) return
     asked.add(partner)
     try {
-      if (components.mayGreet && !(await components.mayGreet(partner))) return void asked.delete(partner)
       const { known } = await greeting.greet(partner).catch((error: unknown) => {
         // The peer may be starting, or greeting this agent at the same time.
         asked.delete(partner)

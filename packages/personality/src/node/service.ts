@@ -2,7 +2,7 @@ import type { AuditLog } from '@askee/audit'
 import type { ConsentRegistry } from '@askee/consent'
 import { AskeeError, bytesEqual, type Milliseconds, type NodeId } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
-import { createFragmentHolder, type FragmentProject, LastingFragmentClient } from '@askee/fragments'
+import { createFragmentHolder, type FragmentProject } from '@askee/fragments'
 import { identityFromSeed, recoverKeyFromShares, splitSeedIntoShares } from '@askee/keys'
 import { openDatabase, PERSONALITY_MIGRATIONS } from '@askee/store'
 import { signAnnouncement, verifyAnnouncement } from '../announcement.ts'
@@ -102,16 +102,10 @@ export async function openPersonalityService(
     audit,
     clock,
   })
-  const lasting = new LastingFragmentClient(mesh, clock, base.timers)
   const recovery = createPersonalityRecovery({
     ...base,
     mesh,
     greeting,
-    // A project of version 0.4.0 moves the standing at a greeting, so it is greeted only after a consent.
-    mayGreet: async (peer) =>
-      consents.hasLiveConsent(peer) ||
-      !consents.list().some(({ manifest }) => manifest.requester === peer) ||
-      lasting.isSupportedBy(peer),
     async onBirth(birth) {
       if (own.genesis.birth === null) await setGenesis({ ...own.genesis, birth })
     },
@@ -168,7 +162,7 @@ export async function openPersonalityService(
     if (isActive()) own.refresh()
     holder.enforcePermission()
   }
-  const greetingOf: PersonalityService['greetingOf'] = (partner) => {
+  const greetingOf = (partner: NodeId): PersonalityAnnouncement | undefined => {
     const bytes = relationships.get(partner)?.announcement
     return bytes ? verifyAnnouncement(bytes) : undefined
   }
@@ -192,7 +186,6 @@ export async function openPersonalityService(
       const previous = relationships.of(announced.personality)?.announcement
       return [announced, previous ? verifyAnnouncement(previous) : undefined]
     },
-    greetingOf,
     onPartnerMove: relationships.onMove,
     recognize: relationships.recognise,
     traits: () => habits.traits,

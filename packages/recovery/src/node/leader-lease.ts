@@ -348,7 +348,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     dismiss,
     async clear(target) {
       if (active !== null) return
-      // A backup host with an older version does not support standbys.
+      // The target may be unreachable, or may not support standbys.
       const found = await readLeaseRecord(target, await sealingOf()).catch(() => undefined)
       if (found !== undefined) await dismissAt([target])
     },

@@ -68,7 +68,7 @@ export function applyDecision(
   const stack = [...(record.earlier ?? []), ...(record.decision === undefined ? [] : [record.decision])]
   if (decision === null) {
     const rest = record.isForgotten ? stack : stack.slice(0, -1)
-    // Version 0.3.0 erased a removed node's invitation, which it must be able to present again.
+    // A removed node's stored record may lack its invitation, which it must be able to present again.
     const removedAfter = rest.includes('removed') ? record.removedAfter : undefined
     return {
       ...record,

@@ -1,9 +1,4 @@
-import {
-  type Application,
-  invitationKeyOf,
-  proveInvitation,
-  type StandingApplication,
-} from '@askee/compute-protocol/admission'
+import { type Application, invitationKeyOf, proveInvitation } from '@askee/compute-protocol/admission'
 import {
   AskeeError,
   BoundedMap,
@@ -47,13 +42,7 @@ const HOST_NAME = /^[\w.-]+$/
 
 type Components = Pick<
   RequesterComponents,
-  | 'clock'
-  | 'identity'
-  | 'logger'
-  | 'verifyFleetCertificate'
-  | 'verifyPersonality'
-  | 'greetingOf'
-  | 'restrictions'
+  'clock' | 'identity' | 'logger' | 'verifyFleetCertificate' | 'verifyPersonality' | 'restrictions'
 >
 
 interface Applicant extends ApplicantName {
@@ -219,33 +208,25 @@ export class AdmissionRegistry implements Admission {
   }
 
   /** Checks a volunteer's credentials, stores those that are valid, and returns whether it is admitted. */
-  apply(node: NodeId, application: Application | StandingApplication): AdmissionStatus {
+  apply(node: NodeId, application: Application): AdmissionStatus {
     this.#unstored.set(node, true)
     const status = this.#apply(node, application)
     this.#unstored.delete(node)
     return status
   }
 
-  #apply(node: NodeId, application: Application | StandingApplication): AdmissionStatus {
-    const { name, invitations, certificate } = application
+  #apply(node: NodeId, application: Application): AdmissionStatus {
+    const { name, invitations, certificate, instance, isStopped, personality } = application
     const store = this.#opened()
     const seen = this.#components.clock.now()
     let stop = this.#applicants.get(node)?.stop
-    let claim: PersonalityClaim | undefined
-    if (application.v === 3) {
-      const { instance, isStopped, personality } = application
-      if (isStopped || stop?.instance === instance) stop = isStopped ? { instance, at: seen } : undefined
-      // Before the invitations, so that a restored machine takes no second place.
-      claim = personality === null ? undefined : this.#readPersonality(node, personality)
-    } else {
-      // An agent of version 0.3.0 names its personality only in a greeting.
-      const greeting = this.#components.greetingOf?.(node)
-      if (greeting?.node === node) this.identify(greeting)
-    }
+    if (isStopped || stop?.instance === instance) stop = isStopped ? { instance, at: seen } : undefined
+    // Before the invitations, so that a restored machine takes no second place.
+    const claim = personality === null ? undefined : this.#readPersonality(node, personality)
     const isOfSite = invitations.some(({ key }) => store.invitations.get(key)?.site !== undefined)
     const named = updateApplicantName(
       { ...this.#applicants.get(node), name: this.#recordOf(node).name },
-      { name, instance: application.v === 3 ? application.instance : undefined, at: seen },
+      { name, instance, at: seen },
       this.#components.restrictions?.restriction(node)?.status === 'suspected',
     )
     const applicant = { ...named, seen, refusal: undefined, isOfSite, stop }

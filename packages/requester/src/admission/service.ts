@@ -1,7 +1,6 @@
-import { applicationSchema, signBeacon, standingApplicationSchema } from '@askee/compute-protocol/admission'
-import type { ProtocolFeature } from '@askee/compute-protocol/features'
+import { applicationSchema } from '@askee/compute-protocol/admission'
 import { IMAGE_TICKET_LIFETIME } from '@askee/compute-protocol/image-sources'
-import { campaignListRequestSchema, MAX_LISTED_CAMPAIGNS } from '@askee/compute-protocol/messages'
+import { MAX_LISTED_CAMPAIGNS } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS, MAX_BATCH_ENTRIES, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
 import { sharedImageOf } from '@askee/compute-protocol/shared-image'
 import { decode, encode, errorText, type NodeId, type Timestamp } from '@askee/core'
@@ -12,7 +11,7 @@ import { type RequesterContext, toRefusal } from '../context.ts'
 import { heartbeatInterval } from '../coordinator/liveness.ts'
 import { NOT_ADMITTED } from '../coordinator/state/blame.ts'
 import { retryDelayOf } from '../init.ts'
-import { isAdmitted, isPrivate } from './campaign-access.ts'
+import { isAdmitted } from './campaign-access.ts'
 
 /** Offers are spread over the heartbeat interval of a pool of this fraction of the connected peers. */
 const SPREAD_FRACTION = 1 / 2
@@ -41,16 +40,14 @@ export class AdmissionService {
    * @param onAdmitted receives each connected node whose application is accepted
    */
   open(peerCount: () => number, onAdmitted: (node: NodeId) => void): () => void {
-    const { mesh, admission, identity, random, clock, timers, restrictions } = this.#ctx
-    const listing = (manifests: Uint8Array[]) => ({
-      manifests: manifests.slice(0, MAX_LISTED_CAMPAIGNS),
-      spread: heartbeatInterval(peerCount() * SPREAD_FRACTION, 0),
-    })
-    const bytesOf = ({ signed }: Campaign): Uint8Array => signed.bytes
+    const { mesh, admission, timers, restrictions } = this.#ctx
     const listingFor = (node: NodeId) => {
       if (mesh.isConnected(node)) this.#applied.add(node)
       const open = this.#campaigns.byUrgency().filter((campaign) => isAdmitted(admission, campaign, node))
-      return listing(open.map(bytesOf))
+      return {
+        manifests: open.slice(0, MAX_LISTED_CAMPAIGNS).map(({ signed }) => signed.bytes),
+        spread: heartbeatInterval(peerCount() * SPREAD_FRACTION, 0),
+      }
     }
     const apply: typeof admission.apply = (node, application) => {
       try {
@@ -63,20 +60,8 @@ export class AdmissionService {
     }
     const { applyForStanding: limits } = PROTOCOL_LIMITS
     const closers = [
-      // Any peer may ask, because these manifests are also published by gossip.
-      mesh.handle(COMPUTE_PROTOCOL_IDS.campaigns, PROTOCOL_LIMITS.campaigns, async ({ body }) => {
-        decode(body, campaignListRequestSchema, PROTOCOL_LIMITS.campaigns.maxRequestBytes)
-        const running = this.#campaigns.byUrgency()
-        const manifests = running.filter((campaign) => !isPrivate(admission, campaign)).map(bytesOf)
-        if (manifests.length < running.length) manifests.push(signBeacon(identity, random, clock.now()).bytes)
-        return encode(listing(manifests))
-      }),
-      mesh.handle(COMPUTE_PROTOCOL_IDS.apply, PROTOCOL_LIMITS.apply, async ({ from, body }) => {
-        const status = apply(from, decode(body, applicationSchema, PROTOCOL_LIMITS.apply.maxRequestBytes))
-        return encode({ ...listingFor(from), status })
-      }),
       mesh.handle(COMPUTE_PROTOCOL_IDS.applyForStanding, limits, async ({ from, body }) => {
-        const application = decode(body, standingApplicationSchema, limits.maxRequestBytes)
+        const application = decode(body, applicationSchema, limits.maxRequestBytes)
         const status = apply(from, application)
         // A volunteer offers its owner to undo `retired`, but the researcher's move is final.
         const standing = admission.isTransferred(from)
@@ -152,8 +137,7 @@ export class AdmissionService {
   }
 
   #voidTickets(campaign: Campaign, source: NodeId, nodes: readonly NodeId[], until: Timestamp): void {
-    const isCapable = campaign.state.nodes[source]?.features?.includes('admission' satisfies ProtocolFeature)
-    if (!isCapable || !isAdmitted(this.#ctx.admission, campaign, source)) return
+    if (!isAdmitted(this.#ctx.admission, campaign, source)) return
     for (let at = 0; at < nodes.length; at += MAX_BATCH_ENTRIES) {
       const tickets = { campaign: campaign.signed.id, nodes: nodes.slice(at, at + MAX_BATCH_ENTRIES), until }
       void this.#notify(source, { v: 1, tickets })

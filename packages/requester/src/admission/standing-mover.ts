@@ -54,7 +54,7 @@ export class StandingMover {
       predecessors,
       aliases: aliases.size > 0 ? [...aliases] : undefined,
       replaced: from.replaced,
-      // Version 0.4.0 did not record what a retired node had earned.
+      // A stored record may lack what a retired node had earned.
       inherited: isReturn ? subtractTotals(totals, to.earned ?? from.inherited) : totals,
     })
     return holder

@@ -33,7 +33,7 @@ export interface TaskResources {
   readonly fuel: Fuel
   readonly memoryBytes: number
   readonly outputBytes: number
-  /** CPU time limit of one task, despite the name. Only older versions of Askee treat it as a wall-clock limit. */
+  /** CPU time limit of one task, despite the name. */
   readonly wallTime: Milliseconds
 }
 

@@ -72,15 +72,13 @@ export async function prepareCampaign(
     // The most bytes that a worker downloads for one lease. The default slack covers a module of up to 16 MiB.
     const download =
       largest + Math.max(0, module.byteLength - BASELINE_MAX_MODULE_BYTES) + (shared?.bytes ?? 0)
-    const { id, manifest, base } = signed
-    const hasLessMemory = manifest.resources.memoryBytes < spec.resources.memoryBytes
+    const { id, manifest } = signed
     const config: CoordinatorConfig = {
       campaign: id,
       f: manifest.f,
       count: manifest.count,
       deadline: manifest.deadline,
       ...(spec.deadlineFrom === 'progress' && { stallTimeout: spec.deadline }),
-      ...(base && { base: { deadline: base.manifest.deadline, hasLessMemory } }),
       minReputation: manifest.minReputation,
       wallTime: manifest.resources.wallTime,
       engines: enginePolicyOf(manifest),

@@ -30,8 +30,8 @@ type Spec = Omit<CampaignSpec, 'inputs' | 'module'>
 
 const invalid = (text: string): AskeeError => new AskeeError('compute/spec', text)
 
-/** The highest memory limit, in bytes, that a node without the feature `long-tasks` accepts. */
-const OLDER_NODE_MEMORY = 1024 ** 3
+/** The most memory, in bytes, that the manifest of a module with a memory guard states. */
+const MAX_BASELINE_MEMORY = 1024 ** 3
 
 /**
  * Builds and signs the manifest for a request.
@@ -83,7 +83,7 @@ export function buildSignedManifest(
 }
 
 /**
- * Returns the memory and time limits for nodes that do not support manifest extensions. Memory is lowered only for a
+ * Returns the memory and time limits of the manifest that an extension wraps. Memory is lowered only for a
  * module with a memory guard, because less memory could change the results of any other module.
  */
 function baselineOf(
@@ -91,7 +91,7 @@ function baselineOf(
   module: TaskModuleInfo,
 ): NonNullable<Spec['baseline']> {
   const wallTime = Math.min(baseline.wallTime, resources.wallTime)
-  const lower = Math.min(baseline.memoryBytes, resources.memoryBytes, OLDER_NODE_MEMORY)
+  const lower = Math.min(baseline.memoryBytes, resources.memoryBytes, MAX_BASELINE_MEMORY)
   const guarded = module.guardedBytes ?? Number.POSITIVE_INFINITY
   const mayLower = guarded <= resources.memoryBytes && (module.memory?.min ?? 0) * 65_536 <= lower
   return { memoryBytes: mayLower ? lower : resources.memoryBytes, wallTime }
@@ -99,7 +99,7 @@ function baselineOf(
 
 /**
  * Derives the manifest's nonce from the spot-check secret, so that the requester cannot change the secret later. The nonce is
- * 16 bytes long like a random one, so that every Askee version accepts the manifest.
+ * 16 bytes long like a random one, as the manifest's schema requires.
  */
 export function deriveManifestNonce(secret: string): Uint8Array {
   return fromHex(digestOf(fromHex(secret))).subarray(0, 16)

@@ -40,7 +40,7 @@ export async function validateTaskModule(
     byteLength >= LARGE_MODULE_BYTES
       ? checkInterface(bytes, memoryBytes)
       : (await instrumentInThread(bytes, { abi: 'askee', maxMemoryBytes: memoryBytes })).admission
-  // Current nodes would run it with the guard's memory and released ones with the campaign's, and get different results.
+  // Nodes run it with the guard's memory, which must not exceed what the job allows.
   const guardedBytes = readMemoryGuardLimit(bytes)
   if ((guardedBytes ?? 0) > memoryBytes) {
     const text = `the module was prepared for ${guardedBytes} bytes of memory, but the job allows ${memoryBytes}: raise the memory limit or prepare the module again`

@@ -9,7 +9,6 @@ import {
   restoreLease,
 } from './leases/leases.ts'
 import { recordFailedCheckpoint, recordLostWork } from './leases/losses.ts'
-import { translatePeerEvent } from './leases/older-peers.ts'
 import { discountOutage, isReconnecting, moveFutureTimesBack } from './leases/outages.ts'
 import { adjustLeaseWindow, registerOffer } from './leases/pool.ts'
 import {
@@ -31,14 +30,7 @@ import { isRefereeBusy } from './state/referee-budget.ts'
 import { type CoordinatorState, DEADLINE_PASSED_REASON, type LeaseRecord } from './state/state.ts'
 import { disputingLeasesOf } from './state/task.ts'
 import type { StateRecordKey } from './state/types.ts'
-import {
-  putEntry,
-  updateCampaign,
-  updateLease,
-  updateNode,
-  updateReferee,
-  updateTaskPart,
-} from './state/updates.ts'
+import { putEntry, updateCampaign, updateLease, updateNode, updateReferee } from './state/updates.ts'
 import { startOf } from './state/votes.ts'
 import { applyTimeouts } from './sweep.ts'
 import { cancelCampaign } from './termination.ts'
@@ -76,7 +68,7 @@ export function applyCoordinatorEvent(state: CoordinatorState, event: Coordinato
   const changes = new Set<StateRecordKey>()
   const verification = verificationPolicyOf(state.config)
   const ctx: StepContext = { state, now: event.now, effects, changes, verification }
-  apply(ctx, event.type, translatePeerEvent(state, event))
+  apply(ctx, event.type, event)
   finish(ctx)
   const violation = findViolation(ctx, event, changes)
   return {
@@ -100,7 +92,6 @@ const HANDLERS: { [Type in CoordinatorEvent['type']]: (ctx: StepContext, event: 
   departed,
   readmitted: readmitNode,
   settled,
-  saved,
   advanced: recordProgress,
   'checkpoint-stored': recordCheckpoint,
   'checkpoint-failed': (ctx, { code }) => recordFailedCheckpoint(ctx, code),
@@ -285,12 +276,6 @@ function departed(ctx: StepContext, event: EventOf<'departed'>): void {
   if (hasConsentEnded(event.reason)) updateNode(ctx, node, { unconsented: true })
   if (event.reason === NOT_ADMITTED) updateNode(ctx, node, { isExpelled: true })
   dropUncommittedLeases(ctx, event.node, event.reason)
-}
-
-function saved(ctx: StepContext, event: EventOf<'saved'>): void {
-  const lease = findLeaseHeldBy(ctx, event.lease, event.node)
-  const task = lease === undefined ? undefined : ctx.state.tasks[lease.task]
-  if (task?.status === 'open') updateTaskPart(ctx, task, 'checkpoints', { unconfirmed: event.saved })
 }
 
 function returned(ctx: StepContext, event: EventOf<'returned'>): void {

@@ -1,6 +1,5 @@
 import { signBeacon } from '@askee/compute-protocol/admission'
-import { baseManifestOf, isPastDeadline, type SignedManifest } from '@askee/compute-protocol/manifest'
-import { sharedImageOf } from '@askee/compute-protocol/shared-image'
+import type { SignedManifest } from '@askee/compute-protocol/manifest'
 import { CAMPAIGN_TOPIC_V2, topicForManifest } from '@askee/compute-protocol/topic'
 import { errorText, type Milliseconds } from '@askee/core'
 import type { RequesterComponents } from '../components.ts'
@@ -43,12 +42,9 @@ export function startAnnouncingCampaign(
   const publish = (): void => {
     const failed = (error: unknown): void => logger.debug({ error: errorText(error) }, 'not announced')
     const signed = isPrivate() ? signBeacon(identity, random, clock.now()) : manifest
-    const base = baseManifestOf(signed)
-    if (base !== signed) mesh.publish(CAMPAIGN_TOPIC_V2, signed.bytes).catch(failed)
-    // Every node that supports shared data also reads extensions, and announcements are rate-limited.
-    const hasOlderReaders = !sharedImageOf(base.manifest) && !isPastDeadline(base.manifest, clock.now())
-    if (base === signed || hasOlderReaders)
-      mesh.publish(topicForManifest(base.manifest), base.bytes).catch(failed)
+    mesh
+      .publish(signed.base ? CAMPAIGN_TOPIC_V2 : topicForManifest(signed.manifest), signed.bytes)
+      .catch(failed)
     if (!ended) schedule()
   }
   const hurry = (): void => {

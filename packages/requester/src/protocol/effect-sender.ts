@@ -14,7 +14,6 @@ import { isAdmitted } from '../admission/campaign-access.ts'
 import type { AdmissionService } from '../admission/service.ts'
 import type { Campaign } from '../campaigns/campaign.ts'
 import type { RequesterContext } from '../context.ts'
-import { manifestForPeer, supportsLongTasks } from '../coordinator/leases/older-peers.ts'
 import {
   isBeingSent,
   monitorLease,
@@ -26,7 +25,6 @@ import { verificationPolicyOf } from '../coordinator/policies/index.ts'
 import type { CoordinatorEffect, EffectOf } from '../coordinator/state/events.ts'
 import { retryDelayOf } from '../init.ts'
 import type { AgreedCheckpointService } from '../transfers/agreed-checkpoints.ts'
-import type { LegacyCheckpointService } from '../transfers/checkpoints.ts'
 import { BatchBudget } from './batch-budget.ts'
 import { BatchQueue } from './batch-queue.ts'
 import { RevealCollector } from './revealing.ts'
@@ -63,22 +61,15 @@ interface NodeQueues {
 /** Sends the coordinator's effects to workers in batches, with one queue per node and message type. */
 export class EffectSender {
   readonly #ctx: RequesterContext
-  readonly #legacy: LegacyCheckpointService
   readonly #agreed: AgreedCheckpointService
   readonly #admissions: AdmissionService
   readonly #reveals: RevealCollector
   readonly #queues = new Map<Campaign, Map<NodeId, NodeQueues>>()
   readonly #firstAssignments = new Semaphore(CONCURRENT_FIRST_ASSIGNMENTS)
 
-  constructor(
-    ctx: RequesterContext,
-    legacy: LegacyCheckpointService,
-    agreed: AgreedCheckpointService,
-    admissions: AdmissionService,
-  ) {
+  constructor(ctx: RequesterContext, agreed: AgreedCheckpointService, admissions: AdmissionService) {
     this.#admissions = admissions
     this.#ctx = ctx
-    this.#legacy = legacy
     this.#agreed = agreed
     this.#reveals = new RevealCollector(
       ctx,
@@ -195,8 +186,6 @@ export class EffectSender {
       isLive(one) && isBeingSent(liveness, one.effect.lease)
     // An auditor starts from the beginning, because the nodes that it checks made the checkpoints.
     const mayResume = ({ lease }: Assign): boolean => !campaign.state.leases.get(lease)?.isAuditor
-    const tasks = queued.filter(({ effect }) => mayResume(effect)).map(({ effect }) => effect.task)
-    const saved = await this.#legacy.give(campaign, node, tasks)
     const { state } = campaign
     // Skip leases that ended or were confirmed while they were queued.
     const batch = queued.filter(isUnconfirmed)
@@ -204,15 +193,13 @@ export class EffectSender {
     if (first === undefined) return
     // The node may have been removed since the assignment round, or its certificate may have expired.
     if (!isAdmitted(this.#ctx.admission, campaign, node)) return this.#admissions.expel(campaign, [node])
-    const canResume = supportsLongTasks(state.nodes[node])
-    const signed = manifestForPeer(campaign.signed, state.nodes[node])
     const isOffered = ({ task }: Assign): boolean =>
       !verificationPolicyOf(state.config).arbiter.runsTasks ||
       state.tasks[task]?.checkpoints.resumers.includes(node) === true
     const agreed = batch.map(({ effect }) =>
-      canResume && mayResume(effect) && isOffered(effect) ? this.#agreed.lend(campaign, effect) : null,
+      mayResume(effect) && isOffered(effect) ? this.#agreed.lend(campaign, effect) : null,
     )
-    const about = { manifest: signed.bytes, consent: first.effect.consent }
+    const about = { manifest: campaign.signed.bytes, consent: first.effect.consent }
     const leases = batch.map(({ effect: { lease, task, expiresIn }, bytes }) => {
       return { lease, task, input: campaign.inputs[task], bytes, expiresIn }
     })
@@ -222,9 +209,6 @@ export class EffectSender {
       if (agreed.some((checkpoint) => checkpoint !== null)) {
         const resumed = leases.map((lease, i) => ({ ...lease, checkpoint: agreed[i] }))
         sent = this.#ask(campaign, node, 'resumeAssign', { v: 3, ...about, leases: resumed })
-      } else if (saved.size > 0) {
-        const resumed = leases.map((lease) => ({ ...lease, saved: saved.get(lease.task) ?? null }))
-        sent = this.#ask(campaign, node, 'savedAssign', { v: 2, ...about, leases: resumed })
       } else sent = this.#ask(campaign, node, 'assign', { v: 1, ...about, leases })
       const { refused } = decode(await sent, assignmentResponseSchema, MAX_MESSAGE_BYTES)
       campaign.routes.reached(node, clock.monotonic() - asked)

@@ -1,4 +1,3 @@
-import { CHALLENGE_BYTES, verifySoftwareClaims } from '@askee/compute-protocol/claims'
 import { type PubliclyVerifiableCommitment, verifyCommitment } from '@askee/compute-protocol/documents'
 import {
   ALLOWS_RECORDS_FLAG,
@@ -6,16 +5,15 @@ import {
   ALLOWS_ZONE_NOTICES_FLAG,
   knownFeatures,
   missingFeatures,
+  OLDEST_PEER_VERSION,
   PROTOCOL_FEATURES,
-  type ProtocolFeature,
 } from '@askee/compute-protocol/features'
 import { baseManifestOf, isFromFuture, requiredFeatures } from '@askee/compute-protocol/manifest'
 import {
   type CommitmentMessage,
   commitmentMessageSchema,
-  type OfferWithFeatures,
+  type Offer,
   offerSchema,
-  offerWithFeaturesSchema,
   pausedNoticeSchema,
 } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS, MAX_MESSAGE_BYTES, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
@@ -29,22 +27,22 @@ import {
   encode,
   errorCode,
   type LeaseId,
+  type Mesh,
   type NodeId,
 } from '@askee/core'
 import { assertAdmitted } from '../admission/campaign-access.ts'
 import type { Campaign } from '../campaigns/campaign.ts'
 import { type RequesterContext, toRefusal } from '../context.ts'
-import { manifestForPeer } from '../coordinator/leases/older-peers.ts'
 import { canEvictNode, countNodes } from '../coordinator/leases/pool.ts'
 import type { OfferRefusal } from '../coordinator/leases/volunteers.ts'
 import { allowAtLeast, recordContact } from '../coordinator/liveness.ts'
 import type { NodeRecord } from '../coordinator/state/state.ts'
 import { heartbeatIntervalOf, leasesNotHeld, registerHeartbeatHandlers } from './heartbeats.ts'
+import { assertSoftware, isSupportedRelease } from './software.ts'
 
 type HandlerContext = RequesterContext & Required<Pick<RequesterContext, 'reputation' | 'routes'>>
 
-type Protocol = 'offer' | 'featuredOffer' | 'paused' | 'commit'
-type Offer = Omit<OfferWithFeatures, 'v'>
+type Protocol = 'offer' | 'paused' | 'commit'
 
 /** Refusals of an offer that have a wait reason of their own. */
 const EXPLAINED_REFUSALS = ['compute/reputation', 'compute/claims', 'compute/excluded', 'compute/journal']
@@ -56,13 +54,7 @@ export function registerRequesterHandlers(ctx: HandlerContext): (() => void)[] {
     mesh.handle(COMPUTE_PROTOCOL_IDS[name], PROTOCOL_LIMITS[name], ({ from, body }) => respond(from, body))
   return [
     handle('offer', async (from, body) => {
-      const offer = decode(body, offerSchema, PROTOCOL_LIMITS.offer.maxRequestBytes)
-      await handleOffer(ctx, from, { ...offer, features: [] })
-      return encode({})
-    }),
-    handle('featuredOffer', async (from, body) => {
-      const { maxRequestBytes } = PROTOCOL_LIMITS.featuredOffer
-      await handleOffer(ctx, from, decode(body, offerWithFeaturesSchema, maxRequestBytes))
+      await handleOffer(ctx, from, decode(body, offerSchema, PROTOCOL_LIMITS.offer.maxRequestBytes))
       return encode({ features: [...PROTOCOL_FEATURES] })
     }),
     handle('paused', async (from, body) => {
@@ -75,6 +67,16 @@ export function registerRequesterHandlers(ctx: HandlerContext): (() => void)[] {
     handle('commit', (from, body) => handleCommit(ctx, from, body)),
     ...registerHeartbeatHandlers(ctx),
   ]
+}
+
+/**
+ * Refuses offers until the returned function is called. If a starting requester lacked the protocol, a worker of 0.7.0 would
+ * switch to an offer format that is no longer served, until it reconnects.
+ */
+export function postponeOffers(mesh: Mesh): () => void {
+  return mesh.handle(COMPUTE_PROTOCOL_IDS.offer, PROTOCOL_LIMITS.offer, async () => {
+    throw new AskeeError('compute/stopped', 'the requester has not started yet')
+  })
 }
 
 function turnAway({ init }: HandlerContext, { turnedAway }: Campaign, node: NodeId, why: OfferRefusal): void {
@@ -113,8 +115,14 @@ async function acceptOffer(
 ): Promise<void> {
   const { mesh, clock } = ctx
   const { features, capabilities } = offer
-  const { manifest } = manifestForPeer(campaign.signed, offer)
+  const { manifest } = campaign.signed
   const required = getRequiredConsentLimits(manifest)
+  if (!(await isSupportedRelease(ctx, from, offer))) {
+    // The node may have registered before this requester was updated.
+    ctx.loop.post(campaign, { type: 'departed', now: clock.now(), node: from, reason: 'compute/needs' })
+    // Every release that explains refusals asks its owner to update after this code.
+    throw new AskeeError('compute/needs', `the computer needs Askee ${OLDEST_PEER_VERSION} or later`)
+  }
   if (isFromFuture(manifest, clock.now()))
     throw new AskeeError('compute/future', 'the job was created in the future: a clock was set back')
   if (capabilities.memoryBytes < required.memoryBytes)
@@ -180,8 +188,7 @@ async function acceptOffer(
   ctx.attributions.setMayShowId(from, features.includes(ALLOWS_RECORDS_FLAG))
   recordContact(campaign.liveness, from, clock.monotonic())
   // In a large pool, even the first heartbeat may be delayed.
-  if (features.includes('paced-heartbeats' satisfies ProtocolFeature))
-    allowAtLeast(campaign.liveness, from, heartbeatIntervalOf(campaign, from, clock.now()))
+  allowAtLeast(campaign.liveness, from, heartbeatIntervalOf(campaign, from, clock.now()))
   const site = ctx.admission.siteOf(from)
   const host = ctx.admission.hostOf(from)
   const failures = ctx.routes.met(from, site ?? grantor)
@@ -209,22 +216,6 @@ async function acceptOffer(
 function wasReleased({ restrictions }: HandlerContext, { submitted }: Campaign, node: NodeId): boolean {
   const state = restrictions?.standing(node)
   return state?.until === null && (state.releasedAt ?? Number.NEGATIVE_INFINITY) >= submitted
-}
-
-/** Requests and verifies the node's signed software claims (UPD-2). Throws `compute/claims` if they are not acceptable. */
-async function assertSoftware(
-  { mesh, random }: HandlerContext,
-  from: NodeId,
-  offer: Offer,
-  version: string,
-): Promise<void> {
-  if (!offer.features.includes('claims' satisfies ProtocolFeature))
-    throw new AskeeError('compute/claims', 'the computer is too old to report its software')
-  const challenge = random.bytes(CHALLENGE_BYTES)
-  const { maxResponseBytes } = PROTOCOL_LIMITS.claims
-  const question = encode({ v: 1, challenge })
-  const claims = await mesh.request(from, COMPUTE_PROTOCOL_IDS.claims, question, { maxResponseBytes })
-  verifySoftwareClaims(claims, from, { challenge, version, offered: offer.capabilities })
 }
 
 /** The node to evict so that another can register, or null below the node limit. Throws if no node can be evicted. */

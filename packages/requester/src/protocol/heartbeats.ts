@@ -23,20 +23,10 @@ export function registerHeartbeatHandlers(ctx: RequesterContext): (() => void)[]
   return [
     handleForRegistered(ctx, 'heartbeat', heartbeatSchema, (from, { campaigns }) => {
       const drop = handleLeaseLists(ctx, from, campaigns, handleHeartbeat)
-      for (const campaign of listedCampaigns(ctx, from, campaigns)) {
-        // A node with the feature sends this version from its reconnection until its next offer is accepted.
-        const isPaced = campaign.state.nodes[from]?.features?.includes('paced-heartbeats')
-        allowHeartbeatInterval(
-          campaign.liveness,
-          from,
-          isPaced ? heartbeatIntervalOf(campaign, from, ctx.clock.now()) : 0,
-        )
-      }
+      for (const campaign of listedCampaigns(ctx, from, campaigns))
+        allowHeartbeatInterval(campaign.liveness, from, heartbeatIntervalOf(campaign, from, ctx.clock.now()))
       return { drop }
     }),
-    handleForRegistered(ctx, 'frozen', heartbeatSchema, (from, { campaigns }) => ({
-      drop: handleLeaseLists(ctx, from, campaigns, handleFrozen),
-    })),
     handleForRegistered(ctx, 'pacedHeartbeat', pacedHeartbeatSchema, (from, message) =>
       handlePacedHeartbeat(ctx, from, { ...message, waiting: [] }),
     ),

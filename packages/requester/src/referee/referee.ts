@@ -155,7 +155,7 @@ export class Referee {
       if (this.#last?.key === key) return this.#last.module
       const module = await this.#ctx.blocks.get(manifest.module)
       if (module === undefined) throw new Error('the module is no longer stored')
-      // As on volunteers: a guarded module's manifest may state less memory, for older nodes.
+      // As on volunteers: a guarded module's manifest may state less memory.
       const memoryBytes = Math.max(manifest.resources.memoryBytes, readMemoryGuardLimit(module) ?? 0)
       const original = { bytes: module, memoryBytes }
       return { bytes: await meterModule(this.#ctx, original, abort.signal), memoryBytes }

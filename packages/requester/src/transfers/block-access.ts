@@ -2,29 +2,23 @@ import type { BlockProgress, Digest, NodeId } from '@askee/core'
 import type { RequesterContext } from '../context.ts'
 import type { AgreedCheckpointService } from './agreed-checkpoints.ts'
 import type { CampaignBlockIndex } from './campaign-blocks.ts'
-import type { LegacyCheckpointService } from './checkpoints.ts'
 
 /** The services whose blocks volunteers download. */
 export interface BlockOwners {
   readonly ctx: RequesterContext
   readonly campaignBlocks: CampaignBlockIndex
-  readonly checkpoints: LegacyCheckpointService
   readonly agreedCheckpoints: AgreedCheckpointService
 }
 
 /** Implements `Requester.mayFetch`. */
 export function mayFetchBlock(
-  { ctx, campaignBlocks, checkpoints, agreedCheckpoints }: BlockOwners,
+  { ctx, campaignBlocks, agreedCheckpoints }: BlockOwners,
   peer: NodeId,
   digest: Digest,
 ): boolean {
   if (ctx.admission.statusOf(peer, 'anyone') !== 'admitted') return false
   void campaignBlocks.reloadChunks(ctx.blocks, digest)
-  return (
-    campaignBlocks.isFor(ctx, peer, digest) ||
-    checkpoints.isFor(peer, digest) ||
-    agreedCheckpoints.isFor(peer, digest)
-  )
+  return campaignBlocks.isFor(ctx, peer, digest) || agreedCheckpoints.isFor(peer, digest)
 }
 
 /** Implements `Requester.onServing`. */

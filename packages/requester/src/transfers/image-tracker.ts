@@ -134,10 +134,6 @@ export function registerImageTracker(
     handleForRegistered(ctx, 'programSources', imageSourcesRequestSchema, (from, question) =>
       respond(from, question, 'program'),
     ),
-    handleForRegistered(ctx, 'sources', imageSourcesRequestSchema, (from, question) => {
-      const { ticket, sources } = respond(from, question)
-      return { ticket, sources }
-    }),
   ]
   return () => {
     for (const close of closers) close()

@@ -9,8 +9,7 @@ export interface ReputationSource {
 
 /**
  * Reputation from the requester's journal: how often a node's votes agreed with the decision, over all campaigns.
- * @param other a second source. The higher score counts, so that nodes keep the reputation that they earned under
- *   version 0.1, which used only the journal
+ * @param other a second source. The higher score counts, so that nodes keep a reputation that only the journal records
  */
 export function createJournalReputationSource(
   database: Database,

@@ -74,10 +74,8 @@ export class WorkerMonitor {
     for (const { id, node, stage, away } of state.leases.values()) {
       if (stage === 'live' || away) monitorLease(liveness, id, node, now, expires, 'unknown')
     }
-    for (const { id, features } of Object.values(state.nodes)) {
-      if (features?.includes('paced-heartbeats'))
-        allowAtLeast(liveness, id, heartbeatIntervalOf(campaign, id, clock.now()))
-    }
+    for (const { id } of Object.values(state.nodes))
+      allowAtLeast(liveness, id, heartbeatIntervalOf(campaign, id, clock.now()))
     if (state.present.size < MIN_RECONNECTING_POOL) return
     const absent = [...state.present].filter((node) => !mesh.isConnected(node))
     this.#awaitReconnection(campaign, absent, this.#reconnectTime(state.present.size))
@@ -156,7 +154,7 @@ export class WorkerMonitor {
     this.#extendReveals(campaign, now)
     // The set is copied, because a node may reconnect before the event is applied.
     loop.post(campaign, { type: 'sweep', now, reconnecting: new Set(campaign.reconnecting.nodes()) })
-    // Nodes of earlier versions offer only in response to an announcement, so a stuck campaign must announce soon.
+    // A volunteer that is not connected learns of a campaign only from an announcement, so a stuck one must announce soon.
     campaign.announcer?.setNeedsVolunteers(hasTaskWithoutVolunteers(campaign.state))
   }
 

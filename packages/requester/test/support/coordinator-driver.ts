@@ -68,7 +68,7 @@ export class CoordinatorDriver {
   }
 
   /**
-   * Joins a node to the campaign by sending its offer to the coordinator. Omit `engine` to simulate an older node that does
+   * Joins a node to the campaign by sending its offer to the coordinator. Omit `engine` to simulate a node that does
    * not report its engine. A name such as `cluster/1` belongs to a site, and `cluster/1@h` runs on its host `h`.
    */
   join(name: string, engine?: EngineName, consent = 'c0', features: readonly ProtocolFeature[] = []): void {

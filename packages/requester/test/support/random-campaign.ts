@@ -1,4 +1,3 @@
-import { MEMORY_GUARD_TRAP } from '@askee/compute-protocol/memory-guard'
 import { computeResultCommitment } from '@askee/compute-protocol/result'
 import { type Digest, fromHex, type NodeId } from '@askee/core'
 import type { CoordinatorEffect } from '../../src/coordinator/state/events.ts'
@@ -30,7 +29,7 @@ const RIGHT: Vote = { output: outputDigestOf('right'), trap: null, fuel: '5' }
 
 /**
  * A seeded campaign with events of every type. It covers what the simulator does not model: checkers, disputes, two engines,
- * failing tasks and older peers.
+ * failing tasks and peers without buffers.
  */
 export class RandomCampaign {
   readonly driver: CoordinatorDriver
@@ -50,7 +49,7 @@ export class RandomCampaign {
       count: this.#pick([4, 30, 80]),
       engines: this.#oneIn(5) ? 'diverse' : 'any',
       ...(this.#oneIn(2) && { disputes: true }),
-      ...(this.#oneIn(2) && { stallTimeout: 900_000, base: { deadline: 1_300_000, hasLessMemory: true } }),
+      ...(this.#oneIn(2) && { stallTimeout: 900_000 }),
       ...settings,
     })
   }
@@ -96,9 +95,9 @@ export class RandomCampaign {
 
   #offer(node: NodeId): void {
     const i = this.#nodes.indexOf(node)
-    const isOlder = i % 4 === 2
+    const isPlain = i % 4 === 2
     const features = ['disputes', 'long-tasks', 'work-buffer'] as const
-    this.driver.join(node, i % 2 ? 'v8' : 'wasmtime', 'c0', isOlder ? [] : features)
+    this.driver.join(node, i % 2 ? 'v8' : 'wasmtime', 'c0', isPlain ? [] : features)
   }
 
   #reportQueue(node: NodeId): void {
@@ -121,8 +120,6 @@ export class RandomCampaign {
     else if (this.#oneIn(5)) this.#feed({ type: 'advanced', node, lease, ...progress })
     else if (this.#oneIn(20))
       this.#feed({ type: 'checkpoint-stored', task, checkpoint: { index: document, bytes: 1, ...progress } })
-    else if (this.#oneIn(60))
-      this.#feed({ type: 'saved', node, lease, saved: { checkpoint: document } as never })
     else {
       const isBroken = this.#liars.has(node) && this.#oneIn(40)
       const hash: Digest = isBroken
@@ -156,7 +153,6 @@ export class RandomCampaign {
   }
 
   #voteOf(node: NodeId): Vote {
-    if (node === 'n2' && this.#liars.size > 0 && this.#oneIn(10)) return { ...RIGHT, trap: MEMORY_GUARD_TRAP }
     if (!this.#liars.has(node) || !this.#oneIn(this.#liesOneIn)) return RIGHT
     return { ...RIGHT, output: outputDigestOf(this.#oneIn(4) ? node : 'wrong') }
   }

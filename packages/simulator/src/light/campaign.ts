@@ -35,7 +35,6 @@ export function createCampaignConfig(
     count: tasksEach * volunteers,
     deadline: start + (longTasks ? MAX_CAMPAIGN_DURATION : LONGEST_CAMPAIGN),
     // As with `askee run`, the limits of long tasks are ceilings.
-    ...(longTasks && { base: { deadline: start + LONGEST_CAMPAIGN, hasLessMemory: false } }),
     minReputation: 0,
     wallTime: taskTimeLimit(longTasks),
     ...(assurance === 'adaptive' && { adaptive: { secret: random.hex(), provisional: 1000 } }),

@@ -329,8 +329,7 @@ export class Requester implements AttackerViewOfRequester {
       reputation: this.#trust.reputation.of(node),
       slots: 1,
       queue: 512,
-      ...(this.#world.longTasks && { features: ['long-tasks'] as const }),
-      ...(this.#world.hasBuffers && { features: ['long-tasks', 'work-buffer'] as const }),
+      ...(this.#world.hasBuffers && { features: ['work-buffer'] as const }),
       ...(failures && { failures }),
       replaces: null,
     })

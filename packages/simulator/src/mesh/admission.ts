@@ -10,8 +10,8 @@ export const MEMBERS_SECRET = 'members'
 export const SITE_SECRET = 'site'
 const SITE = { id: 'site' as NodeId, label: 'site' }
 const SECRETS = { unknown: [], guessed: ['guessed'], withdrawn: ['withdrawn'], removed: [MEMBERS_SECRET] }
-const { assign, savedAssign, resumeAssign } = COMPUTE_PROTOCOL_IDS
-const ASSIGNMENTS: readonly string[] = [assign, savedAssign, resumeAssign]
+const { assign, resumeAssign } = COMPUTE_PROTOCOL_IDS
+const ASSIGNMENTS: readonly string[] = [assign, resumeAssign]
 
 /** A machine that has granted a consent, but must get no work: never, or from `removedAt` on. */
 export type Outsider = { readonly joinsAt: Milliseconds } & (

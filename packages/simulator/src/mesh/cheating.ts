@@ -1,7 +1,7 @@
 import {
   bufferedHeartbeatSchema,
   commitmentMessageSchema,
-  offerWithFeaturesSchema,
+  offerSchema,
   progressReportSchema,
   recallRequestSchema,
 } from '@askee/compute-protocol/messages'
@@ -144,8 +144,8 @@ export class Cheater {
   }
 
   #falsify(protocol: string, body: Uint8Array): Uint8Array {
-    if (protocol === COMPUTE_PROTOCOL_IDS.featuredOffer && this.has('false-slots')) {
-      const offer = decode(body, offerWithFeaturesSchema, MAX_MESSAGE_BYTES)
+    if (protocol === COMPUTE_PROTOCOL_IDS.offer && this.has('false-slots')) {
+      const offer = decode(body, offerSchema, MAX_MESSAGE_BYTES)
       return encode({ ...offer, capabilities: { ...offer.capabilities, slots: 1024, queue: 4096 } })
     }
     if (protocol === COMPUTE_PROTOCOL_IDS.commit && this.has('refuser')) {

@@ -1,3 +1,4 @@
+import { reopenUnverifiableTasks } from './journal-checkpoints.ts'
 import { migrateEventJournal } from './journal-events.ts'
 import { splitSnapshots, upgradeRecords } from './journal-records.ts'
 import type { Migration } from './migrate.ts'
@@ -156,5 +157,11 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
       CREATE TRIGGER campaign_created AFTER INSERT ON campaigns BEGIN DELETE FROM orphans WHERE id = new.id; END;
       CREATE TRIGGER campaign_deleted AFTER DELETE ON campaigns BEGIN INSERT OR IGNORE INTO orphans VALUES (old.id); END;
     `,
+  },
+  {
+    // Every node reads manifest extensions, and resumes only from agreed checkpoints.
+    version: 14,
+    sql: '',
+    convert: reopenUnverifiableTasks,
   },
 ]

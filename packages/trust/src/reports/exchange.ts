@@ -4,7 +4,6 @@ import {
   type Clock,
   decode,
   encode,
-  errorCode,
   errorText,
   type Logger,
   type Mesh,
@@ -139,18 +138,13 @@ export function createReportExchange(components: ReportExchangeComponents): Repo
     const { maxResponseBytes } = LIMITS
     const gossiped = recent.get(observer)
     if (gossiped !== undefined) take(gossiped)
-    try {
-      const response = await mesh.request(observer, REPORT_PROTOCOL, new Uint8Array(), {
-        signal,
-        maxResponseBytes,
-      })
-      const { report } = decode(response, responseSchema, maxResponseBytes)
-      // A report from the future would block all later ones.
-      if (report !== null && verifyReport(report, observer).at <= clock.now() + MAX_CLOCK_SKEW) take(report)
-    } catch (error) {
-      // Observers up to version 0.5.0 only gossip their reports.
-      if (errorCode(error) !== 'mesh/unsupported-protocol') throw error
-    }
+    const response = await mesh.request(observer, REPORT_PROTOCOL, new Uint8Array(), {
+      signal,
+      maxResponseBytes,
+    })
+    const { report } = decode(response, responseSchema, maxResponseBytes)
+    // A report from the future would block all later ones.
+    if (report !== null && verifyReport(report, observer).at <= clock.now() + MAX_CLOCK_SKEW) take(report)
   }
 
   const publishIfDue: ReportExchange['publishIfDue'] = () => {

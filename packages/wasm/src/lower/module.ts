@@ -11,7 +11,7 @@ import { findThrowingCalls } from './throwing.ts'
 /**
  * Rewrites a module so that it no longer uses exceptions (legacy and `exnref`), exception references, typed `select` or
  * extended constants. The result uses only features that admission allows. Fuel metering and checkpoints therefore need no
- * special cases, and every engine and older node can run the result.
+ * special cases, and every engine can run the result.
  *
  * An uncaught exception traps with `unreachable`. This function does not validate the code; admission does that afterwards.
  *

@@ -7,18 +7,13 @@ import {
   totalBytes,
 } from '@askee/compute-protocol/checkpoint-index'
 import { VOLUNTEER_MEMORY_LIMIT_CODE } from '@askee/compute-protocol/failure-codes'
-import { allowsSingleNodeCheckpoints, requiresZkProof } from '@askee/compute-protocol/manifest'
+import { requiresZkProof } from '@askee/compute-protocol/manifest'
 import {
   type ChunkedCheckpoint,
-  type LegacyCheckpointRef,
   type ProgressReport,
   progressResponseSchema,
 } from '@askee/compute-protocol/messages'
-import {
-  COMPUTE_PROTOCOL_IDS,
-  MAX_LEGACY_CHECKPOINT_BYTES,
-  PROTOCOL_LIMITS,
-} from '@askee/compute-protocol/names'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
 import {
   AskeeError,
   type Digest,
@@ -26,7 +21,6 @@ import {
   encode,
   errorCode,
   errorText,
-  type Fuel,
   type LeaseId,
   type Milliseconds,
 } from '@askee/core'
@@ -73,19 +67,6 @@ export class CheckpointExchange {
     this.#context = context
   }
 
-  /** Whether the campaign's requester accepts progress reports and renews leases. */
-  acceptsProgress({ manifest }: Pick<Permit, 'manifest'>): boolean {
-    return manifest.ceilings !== undefined || this.#context.supports(manifest.requester, 'long-tasks')
-  }
-
-  /** Chooses how to store a checkpoint. One `whole` block is used only for an older requester that will download it. */
-  formOf(permit: Permit, bytes: number): 'chunks' | 'whole' {
-    const { manifest } = permit
-    if (this.acceptsProgress(permit) || !allowsSingleNodeCheckpoints(manifest)) return 'chunks'
-    const isWanted = this.#context.supports(manifest.requester, 'checkpoints')
-    return isWanted && bytes <= MAX_LEGACY_CHECKPOINT_BYTES ? 'whole' : 'chunks'
-  }
-
   /**
    * Downloads the checkpoint named in an assignment. Returns undefined if the checkpoint is missing or damaged.
    * The caller must release a stored one.
@@ -93,24 +74,20 @@ export class CheckpointExchange {
    */
   async download(
     permit: Permit,
-    saved: LegacyCheckpointRef | ChunkedCheckpoint,
+    saved: ChunkedCheckpoint,
     { maxBytes, signal, store }: DownloadOptions,
   ): Promise<TaskSnapshot<Checkpoint | StoredCheckpoint> | undefined> {
     const { gated, logger } = this.#context
     const fetch = (digest: Digest, maxBytes: number) =>
       gated.fetch(permit, digest, { maxBytes, signal, keep: false })
     try {
-      // Machines differ in speed, so the time that others spent does not count against the limit here.
-      if ('checkpoint' in saved) {
-        const checkpoint = await fetch(saved.checkpoint, MAX_LEGACY_CHECKPOINT_BYTES)
-        return { checkpoint, fuel: 0n as Fuel, spent: 0, inherited: null }
-      }
       const chunks = decodeChunkIndex(await fetch(saved.index, MAX_CHUNK_INDEX_BYTES))
       if (totalBytes(chunks) > maxBytes) {
         const message = 'the checkpoint is larger than the memory of a task'
         throw new AskeeError(VOLUNTEER_MEMORY_LIMIT_CODE, message)
       }
       const checkpoint = await this.#downloadChunks(permit, saved.index, chunks, { signal, store })
+      // Machines differ in speed, so the time that others spent does not count against the limit here.
       return { checkpoint, fuel: saved.fuel, spent: 0, inherited: saved.cpuTime }
     } catch (error) {
       if (!['mesh/not-found', 'mesh/too-large', 'compute/checkpoint'].includes(errorCode(error) ?? ''))
@@ -161,17 +138,10 @@ export class CheckpointExchange {
     { fuel, cpuTime }: Pick<ChunkedCheckpoint, 'fuel' | 'cpuTime'>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { index, chunks } = stored
-    const bytes = totalBytes(chunks)
+    const { index } = stored
     if (!this.#mayShare(permit) || signal.aborted) return
-    if (this.acceptsProgress(permit)) {
-      this.#share(permit, lease, stored)
-      await this.report(permit, { lease, fuel, cpuTime, checkpoint: { index, fuel, cpuTime } }, signal)
-    } else if (chunks.length === 1 && this.formOf(permit, bytes) === 'whole') {
-      this.#share(permit, lease, stored)
-      const saved = { checkpoint: chunks[0]?.digest, bytes, spent: cpuTime }
-      await this.#send(permit, 'checkpoint', { lease, saved }, signal).catch(() => undefined)
-    }
+    this.#share(permit, lease, stored)
+    await this.report(permit, { lease, fuel, cpuTime, checkpoint: { index, fuel, cpuTime } }, signal)
     const offered = this.#offered.get(lease) ?? new Map()
     for (const [digest, withdraw] of offered) {
       if (digest === index) break
@@ -190,8 +160,8 @@ export class CheckpointExchange {
       ...position
     }: { readonly stored: StoredCheckpoint } & Pick<ChunkedCheckpoint, 'fuel' | 'cpuTime'>,
   ): Promise<void> {
-    const { supports, clock, timers, logger, stopping } = this.#context
-    if (!this.#mayShare(permit) || !supports(permit.manifest.requester, 'work-buffer')) return
+    const { isRegisteredWith, clock, timers, logger, stopping } = this.#context
+    if (!this.#mayShare(permit) || !isRegisteredWith(permit.manifest.requester)) return
     const report = { lease, ...position, checkpoint: { index: stored.index, ...position } }
     const deadline = clock.monotonic() + HANDOVER_TIMEOUT
     this.#share(permit, lease, stored)
@@ -217,7 +187,7 @@ export class CheckpointExchange {
    */
   async report(permit: Permit, report: Report, signal: AbortSignal): Promise<Digest | null | undefined> {
     const isAway = this.#context.leases.state.unreachable.has(permit.manifest.requester)
-    if (!this.acceptsProgress(permit) || signal.aborted || isAway) return undefined
+    if (signal.aborted || isAway) return undefined
     try {
       return await this.#report(permit, 'progress', report, signal)
     } catch (error) {
@@ -311,12 +281,7 @@ export class CheckpointExchange {
     )
   }
 
-  async #send(
-    permit: Permit,
-    protocol: 'progress' | 'handover' | 'checkpoint',
-    fields: object,
-    signal: AbortSignal,
-  ) {
+  async #send(permit: Permit, protocol: 'progress' | 'handover', fields: object, signal: AbortSignal) {
     const { mesh, gated, bandwidth } = this.#context
     const { consent, campaign, manifest } = permit
     await bandwidth.take(consent, MESSAGE_BYTES, 'message', { signal, within: REPORT_TIMEOUT })

@@ -47,20 +47,17 @@ export class CheckpointStore {
 
   /**
    * Stores and pins a checkpoint.
-   * @param form `whole` for a requester that downloads checkpoints as one block
    * @param isReferenced returns whether a saved task still needs a block; releasing the checkpoint never deletes such a block
    * @throws AskeeError `consent/*`, `blocks/full`, or an I/O error; the partial checkpoint is then deleted
    */
   async write(
     permit: Permit,
     checkpoint: Checkpoint,
-    form: 'chunks' | 'whole',
     isReferenced: (digest: Digest) => boolean,
   ): Promise<StoredCheckpoint> {
     const draft = this.#begin(permit, isReferenced)
     try {
-      for (const bytes of form === 'whole' ? [checkpoint] : splitCheckpoint(checkpoint))
-        await draft.add(bytes)
+      for (const bytes of splitCheckpoint(checkpoint)) await draft.add(bytes)
       return await draft.finish()
     } catch (error) {
       draft.discard()

@@ -34,7 +34,7 @@ export class LostWorkReporter {
   /** Sends the reports whose requesters are connected and accept them. Never rejects. */
   async flush(): Promise<void> {
     const { due = [], later = [] } = Object.groupBy(this.#pending, ({ permit }) =>
-      this.#context.supports(permit.manifest.requester, 'work-buffer') ? 'due' : 'later',
+      this.#context.isRegisteredWith(permit.manifest.requester) ? 'due' : 'later',
     )
     this.#pending = later
     await Promise.all(due.map(({ permit, loss }) => this.#send(permit, loss)))

@@ -141,7 +141,6 @@ export class SavedTaskStore {
     lease: WorkerLease,
     { signed, input, bytes, signal }: LeaseData & { readonly signal: AbortSignal },
     { checkpoint, ...progress }: TaskSnapshot<Checkpoint | StoredCheckpoint>,
-    form: 'chunks' | 'whole',
   ): Promise<StoredCheckpoint | undefined> {
     const { clock, logger, ledger, lostWork } = this.#context
     const { id, task, consent } = lease
@@ -150,8 +149,7 @@ export class SavedTaskStore {
       if ('retain' in checkpoint) {
         stored = checkpoint
         stored.retain()
-      } else
-        stored = await this.#store.write(permit, checkpoint, form, (digest) => this.#references.has(digest))
+      } else stored = await this.#store.write(permit, checkpoint, (digest) => this.#references.has(digest))
       const left = Math.max(MIN_LEASE_LEFT, Math.floor(lease.expires - clock.now()))
       const about = { lease: id, task, consent, manifest: signed.bytes, input, bytes, left }
       const index = encodeChunkIndex(stored.chunks)

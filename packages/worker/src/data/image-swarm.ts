@@ -3,7 +3,6 @@ import {
   directedSourcesResponseSchema,
   imageChunksRequestSchema,
   imageChunksResponseSchema,
-  imageSourcesResponseSchema,
   verifyImageAccessTicket,
 } from '@askee/compute-protocol/image-sources'
 import { isPastDeadline } from '@askee/compute-protocol/manifest'
@@ -15,7 +14,6 @@ import {
   type Digest,
   decode,
   encode,
-  errorCode,
   type MeshRequest,
   type Milliseconds,
   type NodeId,
@@ -39,8 +37,6 @@ interface SeededImage {
   readonly peers: Map<NodeId, Milliseconds>
   /** Whether other volunteers depend on this one, so that it offers chunks even while its bandwidth is used up. */
   isForwarding?: boolean
-  /** Whether the requester knows only the first version of the request for sources. */
-  isLegacy?: boolean
 }
 
 /** Maximum number of campaigns whose shared data is served. The most recent ones are kept. */
@@ -123,26 +119,15 @@ export class ImageSwarm {
     if (!isAllowed(this.#context.consents, permit, this.kind)) return REQUESTER_ONLY
     const request = { campaign: permit.campaign, missing }
     const image = this.#seeded.get(permit.campaign)
-    const ask = (protocol: keyof typeof COMPUTE_PROTOCOL_IDS) =>
-      this.#request(permit, permit.manifest.requester, protocol, request, signal)
-    const { maxResponseBytes } = PROTOCOL_LIMITS.sources
-    if (image?.isLegacy !== true) {
-      try {
-        const found = decode(
-          await ask(PROTOCOLS[this.kind].sources),
-          directedSourcesResponseSchema,
-          maxResponseBytes,
-        )
-        if (image !== undefined) image.isForwarding = found.forward
-        return found
-      } catch (error) {
-        if (errorCode(error) !== 'mesh/unsupported-protocol' || this.kind === 'program') throw error
-      }
-    }
-    const found = decode(await ask('sources'), imageSourcesResponseSchema, maxResponseBytes)
-    // Set only now, because a requester that is starting supports neither version.
-    if (image !== undefined) image.isLegacy = true
-    return { ...found, seed: true, forward: false }
+    const { requester } = permit.manifest
+    const body = await this.#request(permit, requester, PROTOCOLS[this.kind].sources, request, signal)
+    const found = decode(
+      body,
+      directedSourcesResponseSchema,
+      PROTOCOL_LIMITS.directedSources.maxResponseBytes,
+    )
+    if (image !== undefined) image.isForwarding = found.forward
+    return found
   }
 
   /**

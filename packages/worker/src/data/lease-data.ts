@@ -1,10 +1,5 @@
-import {
-  allowsSingleNodeCheckpoints,
-  baseManifestOf,
-  requiresZkProof,
-  type SignedManifest,
-} from '@askee/compute-protocol/manifest'
-import type { ChunkedCheckpoint, LegacyCheckpointRef } from '@askee/compute-protocol/messages'
+import { requiresZkProof, type SignedManifest } from '@askee/compute-protocol/manifest'
+import type { ChunkedCheckpoint } from '@askee/compute-protocol/messages'
 import {
   type CampaignId,
   type Digest,
@@ -32,7 +27,7 @@ export interface LeaseData {
   bytes: Uint8Array | null
   readonly task: number
   /** The checkpoint to resume from, made by other nodes and named in the assignment; null if there is none. */
-  readonly saved: LegacyCheckpointRef | ChunkedCheckpoint | null
+  readonly saved: ChunkedCheckpoint | null
   result: CommittedResult | null
   /** Whether the finished task's CPU time has been reported, or need not be. */
   isReported?: boolean
@@ -118,10 +113,7 @@ export class LeaseDataStore {
   add(lease: LeaseId, data: Omit<LeaseData, 'result'>, result: CommittedResult | null = null): void {
     // Another node's checkpoint could make this node sign two results for one task, so it is used only where such
     // signatures are not evidence.
-    const isAgreed = data.saved !== null && 'index' in data.saved
-    const mayResume = isAgreed
-      ? !requiresZkProof(data.signed.manifest)
-      : allowsSingleNodeCheckpoints(baseManifestOf(data.signed).manifest)
+    const mayResume = !requiresZkProof(data.signed.manifest)
     const added = { ...data, result: null, saved: mayResume ? data.saved : null }
     this.#data.set(lease, added)
     if (result !== null) this.complete(added, result)

@@ -128,7 +128,7 @@ export class ModuleCache {
     const stored = ofForm ?? (await this.#stored.load(permit, key))
     if (stored !== undefined) return stored
     let fetched = await new ProgramDownload(this.#context, this.swarm, permit).run(signal)
-    // A guarded module's manifest may state less, for older nodes. The consent bounds the process either way.
+    // A guarded module's manifest may state less. The consent bounds the process either way.
     const memoryBytes = Math.max(resources.memoryBytes, readMemoryGuardLimit(fetched) ?? 0)
     const hasForms = fetched.byteLength >= LARGE_MODULE_BYTES && surveyModule(fetched).exports.includes('run')
     const isProvisional = hasForms && form === 'provisional'

@@ -78,16 +78,16 @@ export class ProgramDownload {
   }
 
   #offer(): void {
-    const { supports, stopping } = this.#context
+    const { isRegisteredWith, stopping } = this.#context
     const { module } = this.#permit.manifest
-    if (!supports(this.#requester, 'resumable-transfers')) return
+    if (!isRegisteredWith(this.#requester)) return
     this.#swarm.seed(this.#permit, [module], new Set([module]))
     this.#swarm.sources(this.#permit, 0, stopping()).catch(() => undefined)
   }
 
   /** Resolves with the peer to which the download should move. Rejects when the signal aborts. */
   async #awaitBetterSource(from: NodeId, signal: AbortSignal): Promise<NodeId> {
-    const { timers, consents, supports } = this.#context
+    const { timers, consents, isRegisteredWith } = this.#context
     for (;;) {
       this.#received = 0
       await timers.sleep(PROGRAM_SOURCE_PERIOD, signal)
@@ -102,7 +102,7 @@ export class ProgramDownload {
       const allowed =
         ((consents.limitsOf(this.#permit.consent)?.bytesPerSecond ?? 0) * PROGRAM_SOURCE_PERIOD) / SECOND
       const isSlow = this.#received < allowed / 2 && this.#missingBytes > MIN_PERIODS_LEFT * this.#received
-      if (!isSlow || !supports(this.#requester, 'resumable-transfers')) continue
+      if (!isSlow || !isRegisteredWith(this.#requester)) continue
       const source = await this.#findSource(
         (sources) => sources.filter((peer) => !this.#tried.has(peer)),
         signal,

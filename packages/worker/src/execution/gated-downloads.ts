@@ -24,7 +24,7 @@ import type { ConsentCheckedOperationsComponents, ConsentGuard, Permit } from '.
 
 /** Blocks are compressed only up to this bandwidth, in Mbit/s. On faster links compression takes more time than it saves. */
 const MAX_COMPRESSED_MBPS = 200
-/** Protocol features that imply that a node can serve compressed blocks. */
+/** The features of campaigns whose downloads are large enough to be compressed. */
 const COMPRESSING_FEATURES = ['shared-data', 'large-modules']
 /** Another memory size changes a few numbers at the start of a module, and so its length by at most this much. */
 const MAX_RESIZE_BYTES = 16
@@ -233,7 +233,7 @@ export class ConsentCheckedDownloads {
   }
 
   #shouldCompress(permit: Permit): boolean {
-    const isSupported = requiredFeatures(permit.manifest).some((name) => COMPRESSING_FEATURES.includes(name))
-    return isSupported && this.#guard.check(permit).resources.bandwidthMbpsMax <= MAX_COMPRESSED_MBPS
+    const isLarge = requiredFeatures(permit.manifest).some((name) => COMPRESSING_FEATURES.includes(name))
+    return isLarge && this.#guard.check(permit).resources.bandwidthMbpsMax <= MAX_COMPRESSED_MBPS
   }
 }

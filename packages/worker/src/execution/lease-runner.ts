@@ -49,9 +49,7 @@ async function compute(context: ExecutionContext, run: Run, data: LeaseData): Pr
     else result.release()
   } catch (error) {
     if (!run.isLeased || (run.signal.aborted && run.lease.stage !== 'finished')) return
-    // A full disk says nothing about the task, but a requester blames a volunteer for a code that it does not know.
-    const diskFull = context.supports(requester, 'disk-full') ? 'blocks/disk-full' : 'blocks/full'
-    const code = isDiskFull(error) ? diskFull : (errorCode(error) ?? 'compute/internal')
+    const code = isDiskFull(error) ? 'blocks/disk-full' : (errorCode(error) ?? 'compute/internal')
     const isOutage = code.startsWith('mesh/') && !mesh.isConnected(requester)
     if (isOutage) leases.setReachable(requester, false)
     else logger.warn({ lease: id, error: errorText(error) }, 'a task could not be done here')

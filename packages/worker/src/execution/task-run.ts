@@ -219,9 +219,7 @@ export class TaskRun {
         canSave(this.#context, permit.consent, expectedBytes) && { stopAt }),
       ...(from &&
         ('read' in from.checkpoint ? { resumeFromSpool: from.checkpoint } : { resumeFrom: from.checkpoint })),
-      ...(this.#context.exchange.formOf(permit, last?.bytes ?? 0) === 'chunks' && {
-        spool: (parts, bytes) => this.#spool(parts, bytes),
-      }),
+      spool: (parts, bytes) => this.#spool(parts, bytes),
       ...(!requiresZkProof(permit.manifest) && { reserveOutput: (bytes) => this.#reserveOutput(bytes) }),
       onProgress: ({ fuel }) => {
         this.#fuel = fuel
@@ -383,14 +381,7 @@ export class TaskRun {
     this.#progress = { checkpoint, fuel, spent, inherited: this.#progress?.inherited ?? null }
     this.#isDownloaded = false
     this.#fuel = fuel
-    const form = exchange.formOf(permit, checkpoint.byteLength)
-    const stored = await saved.save(
-      permit,
-      lease,
-      { ...data, signal },
-      { ...this.#progress, checkpoint },
-      form,
-    )
+    const stored = await saved.save(permit, lease, { ...data, signal }, { ...this.#progress, checkpoint })
     this.#writtenBytes = stored?.writtenBytes
     if (stored === undefined || signal.aborted) return
     leases.step({ type: 'checkpointed', now: clock.now(), lease: lease.id })

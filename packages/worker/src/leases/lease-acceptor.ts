@@ -1,10 +1,10 @@
+import { OUTDATED_PROJECT_CODE } from '@askee/compute-protocol/failure-codes'
 import { isFromFuture, type SignedManifest } from '@askee/compute-protocol/manifest'
 import type { AssignmentMessage, AssignmentResponse } from '@askee/compute-protocol/messages'
 import { sharedImageOf } from '@askee/compute-protocol/shared-image'
 import { reservedOutputBytes } from '@askee/compute-protocol/task-limits'
-import type { LeaseId, NodeId } from '@askee/core'
+import type { NodeId } from '@askee/core'
 import type { WorkerContext } from '../context.ts'
-import type { ExecutionContext } from '../execution/execution.ts'
 import { hasWorkBuffer } from '../init.ts'
 import { consentRefusal } from '../limits/consent-admission.ts'
 import { WORKER_PAUSED_CODE } from '../protocol/admitted.ts'
@@ -16,7 +16,7 @@ export function acceptLeases(
   signed: SignedManifest,
   { consent, leases: assigned }: AssignmentMessage,
 ): AssignmentResponse {
-  const { clock, leases, leaseData, endedLeases, storage, consents, isPaused, supports } = context
+  const { clock, leases, leaseData, endedLeases, storage, consents, isPaused } = context
   const { manifest, id: campaign } = signed
   // Only a lease's first entry counts. Otherwise a refused entry could supply the data of an accepted one.
   const firstIndex = new Map(assigned.map(({ lease }, i) => [lease, i] as const).reverse())
@@ -32,6 +32,7 @@ export function acceptLeases(
   const disk = { each: storage.resultBytes(outputBytes), room: storage.room(consent) }
   const image = sharedImageOf(manifest)
   const refusal = (): string | null => {
+    if (context.isOutdated(from)) return OUTDATED_PROJECT_CODE
     if (isFromFuture(manifest, now)) return 'compute/future'
     if (isPaused()) return WORKER_PAUSED_CODE
     const code = consentRefusal(context, manifest, consent)
@@ -59,40 +60,17 @@ export function acceptLeases(
   for (const { lease, task, input, bytes, ...more } of firstEntries) {
     if (!accepted.has(lease) || leaseData.get(lease) !== undefined) continue
     storage.promise(lease, consent, disk.each)
-    const agreed = 'checkpoint' in more ? more.checkpoint : null
     leaseData.add(lease, {
       signed,
       consent,
       task,
       input,
       bytes,
-      saved: 'saved' in more ? more.saved : agreed,
+      saved: 'checkpoint' in more ? more.checkpoint : null,
     })
   }
   leases.runEffects(effects)
-  if (hasWorkBuffer(context.init) && supports(from, 'work-buffer'))
-    leases.step({ type: 'renewable', now, leases: [...accepted], isBuffered: true })
+  leases.step({ type: 'renewable', now, leases: [...accepted], isBuffered: hasWorkBuffer(context.init) })
   const repeated = finished.map(({ lease }) => ({ lease, code: 'compute/duplicate' }))
   return { accepted: [...accepted], refused: [...(answer?.refused ?? []), ...repeated] }
-}
-
-/** Marks leases as renewable or buffered. An assignment may arrive before the response that lists the requester's features. */
-export function markRenewableLeases({
-  leases,
-  leaseData,
-  exchange,
-  supports,
-  clock,
-  init,
-}: ExecutionContext): void {
-  const marked = { buffered: [] as LeaseId[], renewable: [] as LeaseId[] }
-  for (const { id, requester, isRenewable, isBuffered } of leases.all()) {
-    const signed = isBuffered ? undefined : leaseData.get(id)?.signed
-    if (signed === undefined || !exchange.acceptsProgress(signed)) continue
-    if (hasWorkBuffer(init) && supports(requester, 'work-buffer')) marked.buffered.push(id)
-    else if (!isRenewable) marked.renewable.push(id)
-  }
-  for (const [kind, ids] of Object.entries(marked))
-    if (ids.length > 0)
-      leases.step({ type: 'renewable', now: clock.now(), leases: ids, isBuffered: kind === 'buffered' })
 }

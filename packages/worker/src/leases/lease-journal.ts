@@ -270,7 +270,7 @@ function toRecord(
     task,
     input,
     expiresIn: Math.ceil(lease.duration),
-    checkpoint: saved !== null && 'index' in saved ? saved : null,
+    checkpoint: saved,
     isInline: bytes !== null,
     isBuffered: lease.isBuffered,
     receipts: isCommitted(lease) ? [...lease.receipts] : [],

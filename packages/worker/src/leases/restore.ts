@@ -69,9 +69,8 @@ function toLease({ signed, bytes, result, ...record }: RestoredLease, now: Times
       (result?.outputBytes ?? (bytes?.byteLength ?? 0) + reservedOutputBytes(manifest)),
     peakBytes: 0,
     startOrder: null,
-    ...(record.isBuffered
-      ? { isRenewable: true, isBuffered: true }
-      : { isRenewable: false, isBuffered: false }),
+    isRenewable: true,
+    isBuffered: record.isBuffered === true,
     ...(result === null
       ? { stage: 'queued' }
       : { stage: 'committed', fuel: result.fuel, receipts: record.receipts }),

@@ -1,27 +1,17 @@
 import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
 import {
   type AdmissionStatus,
+  type Application,
   applicationResponseSchema,
   type InheritedTotals,
   invitationKeyOf,
   MAX_PRESENTED_INVITATIONS,
   proveInvitation,
   type Standing,
-  type StandingApplication,
-  standingResponseSchema,
 } from '@askee/compute-protocol/admission'
-import { campaignListSchema } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
 import { refusalCodeOf } from '@askee/compute-protocol/refusal'
-import {
-  decode,
-  encode,
-  errorCode,
-  errorText,
-  ListenerSet,
-  type Milliseconds,
-  type NodeId,
-} from '@askee/core'
+import { decode, encode, errorText, ListenerSet, type Milliseconds, type NodeId } from '@askee/core'
 import { MINUTE } from '@askee/core/units'
 import type { z } from 'zod'
 import type { WorkerCredentials } from '../components.ts'
@@ -31,16 +21,15 @@ import { retryWhileBusy } from './retry.ts'
 
 /** Further requests wait for the next poll, to stay within the requester's rate limit. */
 const MAX_REQUESTS_PER_POLL = 4
-/** A requester without the protocol is either starting or old. An old one penalizes each request, so it is asked rarely. */
-const OLD_REQUESTER_RETRY_DELAY: Milliseconds = 5000
+/** A requester without the protocol is starting or outdated. It penalizes each request, so it is asked rarely. */
+const UNSUPPORTED_RETRY_DELAY: Milliseconds = 5000
 /** A larger step of the clock makes this node ask its requesters again. */
 const MAX_CLOCK_STEP: Milliseconds = MINUTE
 
 interface Listing {
   /** The time over which the requester wants offers to be spread. */
   readonly spread: Milliseconds
-  /** Undefined for a requester of an earlier version. */
-  readonly status: AdmissionStatus | undefined
+  readonly status: AdmissionStatus
   readonly standing: Standing
   /** The application that the requester answered, as JSON. */
   readonly presented: string
@@ -49,23 +38,7 @@ interface Listing {
   refreshAt: Milliseconds
 }
 
-type Response = z.output<typeof campaignListSchema> & Partial<z.output<typeof standingResponseSchema>>
-
-/** The versions of the request, newest first. */
-const VERSIONS = [
-  { protocol: 'applyForStanding', schema: standingResponseSchema, body: (all: StandingApplication) => all },
-  {
-    protocol: 'apply',
-    schema: applicationResponseSchema,
-    body: ({ name, invitations, certificate }: StandingApplication) => ({
-      v: 2,
-      name,
-      invitations,
-      certificate,
-    }),
-  },
-  { protocol: 'campaigns', schema: campaignListSchema, body: () => ({ v: 1 }) },
-] as const
+type Response = z.output<typeof applicationResponseSchema>
 
 /** When to repeat a failed request, on the monotonic clock, and the delay that led to that time. */
 interface Retry {
@@ -95,8 +68,6 @@ export class CampaignFinder {
   readonly #listed = new Map<NodeId, Listing>()
   /** Requesters that have ever responded. If one of them lacks the protocol, it is still starting. */
   readonly #capable = new Set<NodeId>()
-  /** The index in `VERSIONS` that each connected requester answered. It penalizes requests for unsupported protocols. */
-  readonly #versions = new Map<NodeId, number>()
   readonly #retries = new Map<NodeId, Retry>()
   #credentialsCheckedAt = Number.NEGATIVE_INFINITY
   /** The difference between the wall clock and the monotonic clock at the last poll. */
@@ -107,17 +78,16 @@ export class CampaignFinder {
     this.#onManifest = onManifest
   }
 
-  /** Call it also if the peer may have restarted. It then no longer knows this node's application, and may have been upgraded. */
+  /** Call it also if the peer may have restarted. It then no longer knows this node's application. */
   connected(peer: NodeId): void {
-    this.#versions.delete(peer)
     this.#unasked.add(peer)
   }
 
   disconnected(peer: NodeId): void {
-    for (const peers of [this.#unasked, this.#listed, this.#versions, this.#retries]) peers.delete(peer)
+    for (const peers of [this.#unasked, this.#listed, this.#retries]) peers.delete(peer)
   }
 
-  /** Makes the next `poll` ask the requesters again. Those that may be old are left out, because they penalize the request. */
+  /** Makes the next `poll` ask the requesters again. Those that have never responded are left out: they may penalize the request. */
   repeat(): void {
     for (const peer of [...this.#listed.keys(), ...this.#retries.keys()])
       if (this.#capable.has(peer)) this.#unasked.add(peer)
@@ -132,7 +102,6 @@ export class CampaignFinder {
   refresh(requester: NodeId): void {
     const { hasLiveConsent, clock, random } = this.#context
     if (!hasLiveConsent?.(requester)) return
-    this.#versions.delete(requester)
     const listing = this.#listed.get(requester)
     if (listing !== undefined && listing.spread > 0)
       listing.refreshAt = Math.min(listing.refreshAt, clock.monotonic() + random.below(listing.spread))
@@ -196,15 +165,15 @@ export class CampaignFinder {
       if (!this.#asking.has(peer) && hasLiveConsent?.(peer)) void this.#ask(peer)
   }
 
-  #isOutdated(requester: NodeId, { status, presented }: Listing): boolean {
-    return status !== undefined && presented !== JSON.stringify(this.#applicationTo(requester))
+  #isOutdated(requester: NodeId, { presented }: Listing): boolean {
+    return presented !== JSON.stringify(this.#applicationTo(requester))
   }
 
   #hasEnded({ standing: { until } }: Listing): boolean {
     return until !== null && until <= this.#context.clock.now()
   }
 
-  #applicationTo(requester: NodeId): StandingApplication {
+  #applicationTo(requester: NodeId): Application {
     const { credentials, identity } = this.#context
     const presented: Partial<WorkerCredentials> = credentials?.(requester) ?? {}
     const { name = null, secrets = [], certificate = null, personality = null } = presented
@@ -240,9 +209,9 @@ export class CampaignFinder {
       onOffer?.({ requester: peer }, error)
       // Without an application, the requester would never notify this node of its standing.
       if (mesh.isConnected(peer)) {
-        const mayBeOld = !this.#capable.has(peer) && refusalCodeOf(error) === 'mesh/unsupported-protocol'
+        const isUnsupported = !this.#capable.has(peer) && refusalCodeOf(error) === 'mesh/unsupported-protocol'
         const last =
-          this.#retries.get(peer)?.delay ?? (mayBeOld ? OLD_REQUESTER_RETRY_DELAY : init.retryDelay)
+          this.#retries.get(peer)?.delay ?? (isUnsupported ? UNSUPPORTED_RETRY_DELAY : init.retryDelay)
         const isUnstored = refusalCodeOf(error) === 'compute/journal'
         const delay = Math.min(isUnstored ? MINUTE : MAX_LISTING_REFRESH, 2 * last)
         this.#retries.set(peer, { at: clock.monotonic() + delay, delay, isUnstored })
@@ -254,33 +223,21 @@ export class CampaignFinder {
     }
   }
 
-  async #request(
-    peer: NodeId,
-    application: StandingApplication,
-    timeout: Milliseconds,
-    isRepeated = false,
-  ): Promise<Response> {
+  async #request(peer: NodeId, application: Application, timeout: Milliseconds): Promise<Response> {
     const { mesh, stopping } = this.#context
-    const { maxResponseBytes } = PROTOCOL_LIMITS.campaigns
+    const { maxResponseBytes } = PROTOCOL_LIMITS.applyForStanding
     const options = { signal: stopping(), maxResponseBytes, timeout }
-    for (let index = this.#versions.get(peer) ?? 0; ; index++) {
-      const { protocol, schema, body } = VERSIONS[index] as (typeof VERSIONS)[number]
-      const bytes = await mesh
-        .request(peer, COMPUTE_PROTOCOL_IDS[protocol], encode(body(application)), options)
-        .catch((error: unknown) => {
-          if (errorCode(error) !== 'mesh/unsupported-protocol' || index === VERSIONS.length - 1) throw error
-        })
-      if (bytes === undefined) continue
-      // A requester that is starting supports no version, and may have become ready since it refused the newest.
-      if (index > 0 && !this.#versions.has(peer) && !isRepeated)
-        return this.#request(peer, application, timeout, true)
-      this.#versions.set(peer, index)
-      return decode(bytes, schema, maxResponseBytes)
-    }
+    const bytes = await mesh.request(
+      peer,
+      COMPUTE_PROTOCOL_IDS.applyForStanding,
+      encode(application),
+      options,
+    )
+    return decode(bytes, applicationResponseSchema, maxResponseBytes)
   }
 
-  #record(peer: NodeId, application: StandingApplication, response: Response): void {
-    const { spread, status, standing = { status: status ?? 'admitted', until: null }, inherited } = response
+  #record(peer: NodeId, application: Application, response: Response): void {
+    const { spread, status, standing, inherited } = response
     this.#capable.add(peer)
     this.#retries.delete(peer)
     const last = this.#listed.get(peer)

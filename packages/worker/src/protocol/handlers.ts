@@ -6,7 +6,6 @@ import {
   type AssignmentResponse,
   agreedCheckpointAssignmentSchema,
   assignmentMessageSchema,
-  legacyCheckpointAssignmentSchema,
   type RevealResponseMessage,
   recallRequestSchema,
   revealRequestSchema,
@@ -90,7 +89,6 @@ export function registerWorkerHandlers(mesh: Mesh, handlers: WorkerHandlers): ()
     }
   const closers = [
     registerPaced('assign', assign(assignmentMessageSchema)),
-    registerPaced('savedAssign', assign(legacyCheckpointAssignmentSchema)),
     registerPaced('resumeAssign', assign(agreedCheckpointAssignmentSchema)),
     register('reveal', async (request) => {
       let revealed: readonly LeaseId[] = []

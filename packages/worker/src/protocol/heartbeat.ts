@@ -2,14 +2,12 @@ import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
 import {
   bufferedHeartbeatResponseSchema,
   type Heartbeat,
-  leasesToDropSchema,
   pacedHeartbeatResponseSchema,
 } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS, MAX_BATCH_ENTRIES, MAX_MESSAGE_BYTES } from '@askee/compute-protocol/names'
 import { refusalCodeOf } from '@askee/compute-protocol/refusal'
 import { BoundedMap, decode, encode, getOrInsert, type Milliseconds, type NodeId } from '@askee/core'
 import type { WorkerContext } from '../context.ts'
-import { isUploadHeld } from '../data/uploads.ts'
 import type { WorkerLease } from '../leases/state.ts'
 import { isUncommitted } from '../limits/capacity.ts'
 import { heartbeatListOf } from './admitted.ts'
@@ -22,7 +20,7 @@ const RETRY_FRACTION = 1 / 4
 const BACKOFF_FRACTION = 1 / 5
 const MAX_BACKOFF = 10
 
-type Protocol = 'heartbeat' | 'frozen' | 'pacedHeartbeat' | 'bufferedHeartbeat'
+type Protocol = 'pacedHeartbeat' | 'bufferedHeartbeat'
 
 /**
  * Builds the heartbeat for one requester. The list of leases may be truncated, and the requester treats an omitted uncommitted
@@ -111,15 +109,6 @@ export class HeartbeatSender {
     }
   }
 
-  /** A requester up to 0.4 would count a paused upload as withheld, but holds a frozen lease against nobody. */
-  #listOf(lease: WorkerLease): ReturnType<typeof heartbeatListOf> {
-    const { leases, supports } = this.#context
-    const isOlder =
-      supports(lease.requester, 'frozen-tasks') && !supports(lease.requester, 'resumable-transfers')
-    const isHeld = !isUncommitted(lease) && isUploadHeld(leases.state.allowedWork, lease.bytes)
-    return isOlder && isHeld ? 'frozen' : heartbeatListOf(leases.state, lease)
-  }
-
   /** Sends the heartbeat for one consent's leases to their requester. Never rejects. */
   async #beatFor(
     consent: string,
@@ -127,7 +116,7 @@ export class HeartbeatSender {
     schedule: Schedule,
     signal: AbortSignal,
   ): Promise<void> {
-    const { bandwidth, leases, supports, clock, mesh, isPaused } = this.#context
+    const { bandwidth, leases, clock, mesh, isPaused } = this.#context
     const { requester } = schedule
     const pace = this.#paceOf(requester)
     // An approximate upper bound for the heartbeat and its response. A lease takes 34 bytes, a campaign 80.
@@ -145,9 +134,9 @@ export class HeartbeatSender {
       campaigns: active = [],
       frozen = [],
       waiting = [],
-    } = Object.groupBy(held, (lease) => this.#listOf(lease))
-    const send = async (protocol: Protocol, listed: WorkerLease[], message: object): Promise<void> => {
-      if (listed.length === 0) return
+    } = Object.groupBy(held, (lease) => heartbeatListOf(leases.state, lease))
+    const send = async (protocol: Protocol, message: object): Promise<void> => {
+      if (held.length === 0) return
       try {
         const body = await pace.timeout.run((timeout) =>
           mesh.request(requester, COMPUTE_PROTOCOL_IDS[protocol], encode(message), { timeout, signal }),
@@ -157,7 +146,7 @@ export class HeartbeatSender {
         pace.unansweredSince = null
         schedule.due = clock.monotonic() + interval
         leases.drop(requester, drop)
-        const reset = [...new Set(listed.map(({ campaign }) => campaign))].map((campaign) => ({
+        const reset = [...new Set(held.map(({ campaign }) => campaign))].map((campaign) => ({
           campaign,
           priority: 0,
         }))
@@ -180,33 +169,25 @@ export class HeartbeatSender {
         if (code === 'compute/not-registered')
           leases.drop(
             requester,
-            listed.map(({ id }) => id),
+            held.map(({ id }) => id),
           )
         else if (code.startsWith('mesh/')) leases.setReachable(requester, false)
       }
     }
-    const heartbeat = buildHeartbeat(active)
-    const paced = { ...heartbeat, v: 2, frozen: buildHeartbeat(frozen).campaigns }
-    // A requester's features are unknown after a reconnection, but its leases still show this one.
+    const paced = { ...buildHeartbeat(active), v: 2, frozen: buildHeartbeat(frozen).campaigns }
     if (held.some(({ isBuffered }) => isBuffered))
-      return send('bufferedHeartbeat', held, {
+      return send('bufferedHeartbeat', {
         ...paced,
         v: 3,
         waiting: buildHeartbeat(waiting).campaigns,
         isPaused: isPaused(),
       })
-    // Likewise its interval. Otherwise a crowd that has reconnected would send heartbeats every second.
-    if (pace.interval > 0 || supports(requester, 'paced-heartbeats'))
-      return send('pacedHeartbeat', held, paced)
-    await send('heartbeat', active, heartbeat)
-    // Older requesters get no heartbeat for frozen tasks, as if the machine were asleep.
-    if (supports(requester, 'frozen-tasks')) await send('frozen', frozen, buildHeartbeat(frozen))
+    await send('pacedHeartbeat', paced)
   }
 }
 
 function parseResponse(protocol: Protocol, body: Uint8Array) {
   if (protocol === 'bufferedHeartbeat')
     return decode(body, bufferedHeartbeatResponseSchema, MAX_MESSAGE_BYTES)
-  const schema = protocol === 'pacedHeartbeat' ? pacedHeartbeatResponseSchema : leasesToDropSchema
-  return { interval: 0, priorities: [], ...decode(body, schema, MAX_MESSAGE_BYTES) }
+  return { priorities: [], ...decode(body, pacedHeartbeatResponseSchema, MAX_MESSAGE_BYTES) }
 }

@@ -1,12 +1,16 @@
 import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
 import { isBeacon } from '@askee/compute-protocol/admission'
 import { signSoftwareClaims } from '@askee/compute-protocol/claims'
+import { OUTDATED_PROJECT_CODE } from '@askee/compute-protocol/failure-codes'
 import {
   ALLOWS_RECORDS_FLAG,
   ALLOWS_TRUST_REPORTS_FLAG,
   ALLOWS_ZONE_NOTICES_FLAG,
+  BASE_FEATURES,
+  missingFeatures,
+  OLDEST_PEER_VERSION,
   PROTOCOL_FEATURES,
-  type ProtocolFeature,
+  RECENT_RELEASE_FLAG,
 } from '@askee/compute-protocol/features'
 import {
   isFromFuture,
@@ -30,7 +34,6 @@ import {
   type CampaignId,
   decode,
   encode,
-  errorCode,
   errorText,
   type Milliseconds,
   type NodeId,
@@ -59,6 +62,13 @@ const MAX_REGISTRATIONS = 256
 /** In a large pool, the first repetition waits this many times the requester's spread. */
 const REFRESH_PER_SPREAD = 5
 
+type Release = 'supported' | 'outdated'
+
+function outdatedRequesterError(): AskeeError {
+  const message = `the project runs an Askee older than ${OLDEST_PEER_VERSION}: ask its researcher to update`
+  return new AskeeError(OUTDATED_PROJECT_CODE, message)
+}
+
 /** An offer or a pause notice that a requester has accepted. */
 interface Registration {
   readonly requester: NodeId
@@ -82,12 +92,10 @@ export class OfferService {
   /** The requester of each offer in flight that is still valid. A lease may be refused before the offer's response arrives. */
   readonly #unanswered = new Map<CampaignId, NodeId>()
   readonly #registrations = new BoundedMap<CampaignId, Registration>(MAX_REGISTRATIONS)
-  /** The requester of each unanswered offer that lists this node's features. Only these may ask for its software claims. */
+  /** The requester of each unanswered offer. Only these may ask for its software claims. */
   readonly #pending: NodeId[] = []
-  /** The features of each requester that has responded since it connected. */
-  readonly #features = new Map<NodeId, readonly ProtocolFeature[]>()
-  /** Requesters that know only the offer format of the first release. */
-  readonly #legacyRequesters = new Set<NodeId>()
+  /** What each requester's response to an offer has shown since it connected. */
+  readonly #releases = new Map<NodeId, Release>()
   /** The last campaign skipped because this node cannot make zero-knowledge proofs. Kept to avoid repeating the warning. */
   #unproven: CampaignId | null = null
   readonly #onBeacon: (requester: NodeId) => void
@@ -119,8 +127,8 @@ export class OfferService {
     })
   }
 
-  supports(requester: NodeId, feature: ProtocolFeature): boolean {
-    return this.#features.get(requester)?.includes(feature) ?? false
+  releaseOf(requester: NodeId): Release | undefined {
+    return this.#releases.get(requester)
   }
 
   /** What the requester's latest campaign that no consent covers asks for, if it was announced recently. */
@@ -133,10 +141,9 @@ export class OfferService {
     return toWorkRequest(last.manifest, init.requesterReputation)
   }
 
-  /** Forgets the features of a disconnected peer, which may reconnect with another version. */
+  /** Forgets the release of a disconnected peer, which may reconnect with another version. */
   forget(peer: NodeId): void {
-    this.#features.delete(peer)
-    this.#legacyRequesters.delete(peer)
+    this.#releases.delete(peer)
     this.invalidate(peer)
   }
 
@@ -178,7 +185,7 @@ export class OfferService {
     }
     const spread = spreadOf?.(requester) ?? 0
     if (isPaused()) {
-      if (consent !== null && this.#acceptsPausedNotice(signed)) void this.#offer(signed, spread)
+      if (consent !== null) void this.#offer(signed, spread)
       return
     }
     if (consent === null) this.#uncovered.set(requester, { manifest, receivedAt: clock.monotonic() })
@@ -189,13 +196,10 @@ export class OfferService {
     if (effects.some((effect) => effect.type === 'offer')) void this.#offer(signed, spread)
   }
 
-  #acceptsPausedNotice({ base, manifest }: SignedManifest): boolean {
-    return base !== undefined || this.supports(manifest.requester, 'long-tasks')
-  }
-
   /** Why this machine cannot compute the campaign's tasks, if it cannot. */
   #findObstacle({ id, manifest }: SignedManifest): AskeeError | undefined {
     const { prover, logger, init } = this.#context
+    if (this.releaseOf(manifest.requester) === 'outdated') return outdatedRequesterError()
     if (getRequiredConsentLimits(manifest).memoryBytes > init.memoryBytes)
       return new AskeeError('compute/capability', 'the computer has less memory than a task needs')
     const hindrance = requiresZkProof(manifest) ? prover?.hindrance() : null
@@ -216,9 +220,9 @@ export class OfferService {
     try {
       await timers.sleep(random.below(Math.max(1, init.offerJitter, spread)), stopping())
       await this.#introduce?.(requester)
-      await retryWhileBusy(this.#context, async () => {
-        while ((await adaptive.run((timeout) => this.#send(signed, timeout, stopping()))) === 'retry');
-      })
+      await retryWhileBusy(this.#context, () =>
+        adaptive.run((timeout) => this.#send(signed, timeout, stopping())),
+      )
       onOffer?.(job)
     } catch (error) {
       onOffer?.(job, error)
@@ -263,38 +267,32 @@ export class OfferService {
     this.#registrations.set(id, { requester, terms, sentAt: this.#context.clock.monotonic(), refreshAfter })
   }
 
-  /** Sends an offer, or a notice if the worker is paused. Returns `retry` if the requester needs the older offer format. */
-  async #send(signed: SignedManifest, timeout: Milliseconds, signal: AbortSignal): Promise<'done' | 'retry'> {
+  /** Sends an offer, or a notice if the worker is paused. */
+  async #send(signed: SignedManifest, timeout: Milliseconds, signal: AbortSignal): Promise<void> {
     const { mesh, consents, executor, prover, bandwidth, leases, init, isPaused } = this.#context
     const { id: campaign, manifest } = signed
     const { requester } = manifest
     const { memoryBytes } = init
-    const request = (protocol: 'paused' | 'offer' | 'featuredOffer', body: object) =>
+    const request = (protocol: 'paused' | 'offer', body: object) =>
       mesh.request(requester, COMPUTE_PROTOCOL_IDS[protocol], encode(body), { timeout, signal })
     const waiting = findCoveringConsent(this.#context, manifest)
-    if (waiting === undefined) return 'done'
+    if (waiting === undefined) return
     const bytes = OFFER_BYTES + waiting.token.length
     await bandwidth.take(waiting.claims.id, bytes, 'message', { signal, within: timeout })
     // CON-1: the consent may have ended during the wait. Then nothing is sent, least of all its token.
     const covering = findCoveringConsent(this.#context, manifest)
-    if (covering === undefined) return 'done'
+    if (covering === undefined) return
     const { token, conduct } = covering
     const terms = this.#termsOf(signed)
     this.#unanswered.set(campaign, requester)
     if (isPaused()) {
-      if (!this.#acceptsPausedNotice(signed)) return 'done'
       await request('paused', { v: 1, campaign, token })
       this.#register(signed, terms)
-      return 'done'
+      return
     }
     const { engine, tier } = executor.describe()
     const queue = Math.max(1, Math.floor(init.queue * init.share))
     const capabilities = { engine, tier, slots: countUsableSlots(leases.state), queue, memoryBytes }
-    const offer: Offer = { v: 1, campaign, token, capabilities }
-    if (this.#legacyRequesters.has(requester)) {
-      await request('offer', offer)
-      return 'done'
-    }
     this.#pending.push(requester)
     try {
       // A worker without a buffer, such as a tab, downloads nothing in advance.
@@ -303,24 +301,18 @@ export class OfferService {
       )
       const canProve = prover?.hindrance() === null
       const features: string[] = own.filter((name) => canProve || name !== FACTORS_PROOF_FEATURE)
+      features.push(RECENT_RELEASE_FLAG)
       if (conduct === 'told') features.push(ALLOWS_TRUST_REPORTS_FLAG)
       if (covering.allowsNotices) features.push(ALLOWS_ZONE_NOTICES_FLAG)
       if (isAllowed(consents, { consent: covering.claims.id }, 'job-records'))
         features.push(ALLOWS_RECORDS_FLAG)
-      const body = await request('featuredOffer', { ...offer, v: 2, features })
-      const response = decode(body, offerResponseSchema, PROTOCOL_LIMITS.featuredOffer.maxResponseBytes)
-      this.#features.set(
-        requester,
-        PROTOCOL_FEATURES.filter((name) => response.features.includes(name)),
-      )
-      // A requester of an earlier version expects an offer after every announcement.
-      if (this.supports(requester, 'paced-heartbeats')) this.#register(signed, terms)
-      return 'done'
-    } catch (error) {
-      if (errorCode(error) !== 'mesh/unsupported-protocol') throw error
-      // Tried once per connection, because a requester penalizes requests for unsupported protocols.
-      this.#legacyRequesters.add(requester)
-      return 'retry'
+      const offer: Offer = { v: 2, campaign, token, capabilities, features }
+      const body = await request('offer', offer)
+      const response = decode(body, offerResponseSchema, PROTOCOL_LIMITS.offer.maxResponseBytes)
+      const isOutdated = missingFeatures(BASE_FEATURES, response.features).length > 0
+      this.#releases.set(requester, isOutdated ? 'outdated' : 'supported')
+      if (isOutdated) throw outdatedRequesterError()
+      this.#register(signed, terms)
     } finally {
       this.#pending.splice(this.#pending.indexOf(requester), 1)
     }

@@ -4,9 +4,9 @@ import {
   MAX_COMMITMENTS_PER_DOCUMENT,
   signCommitment,
 } from '@askee/compute-protocol/documents'
-import { allowsSingleNodeCheckpoints, baseManifestOf } from '@askee/compute-protocol/manifest'
+import { baseManifestOf } from '@askee/compute-protocol/manifest'
 import { type CommitmentMessage, leasesToDropSchema } from '@askee/compute-protocol/messages'
-import { COMPUTE_PROTOCOL_IDS, MAX_BATCH_ENTRIES, MAX_MESSAGE_BYTES } from '@askee/compute-protocol/names'
+import { COMPUTE_PROTOCOL_IDS, MAX_MESSAGE_BYTES } from '@askee/compute-protocol/names'
 import { refusalCodeOf } from '@askee/compute-protocol/refusal'
 import {
   type CampaignId,
@@ -106,10 +106,6 @@ export class Outbox {
     if (this.#running) this.#cancelled.add(lease)
   }
 
-  get #acceptsProvable(): boolean {
-    return this.#context.supports(this.target.requester, 'provable-commitments')
-  }
-
   async #drain(): Promise<void> {
     const { timers, bandwidth, leases, init } = this.#context
     const { requester, consent } = this.target
@@ -121,8 +117,7 @@ export class Outbox {
           isBusy ? Math.max(BUSY_COMMIT_PERIOD, init.commitPeriod) : init.commitPeriod,
           signal,
         )
-        const maxCount = this.#acceptsProvable ? MAX_COMMITMENTS_PER_DOCUMENT : MAX_BATCH_ENTRIES
-        const count = Math.min(this.#queue.length, maxCount)
+        const count = Math.min(this.#queue.length, MAX_COMMITMENTS_PER_DOCUMENT)
         await bandwidth.take(consent, BATCH_BYTES + count * NOTICE_BYTES, 'message', { signal })
         const batch = this.#current(this.#queue.splice(0, count))
         if (this.#queue.length === 0) this.#cancelled.clear()
@@ -162,8 +157,7 @@ export class Outbox {
   #commitmentTo(notices: readonly (OutboxNotice & { type: 'commitment' })[]): Commitment {
     const { campaign } = this.target
     const deadline = notices.every((notice) => notice.deadline !== null) ? notices[0]?.deadline : null
-    // A batch built before the requester's features were known may be too large for version 2.
-    if (deadline == null || !this.#acceptsProvable || notices.length > MAX_COMMITMENTS_PER_DOCUMENT) {
+    if (deadline == null) {
       return { v: 1, campaign, commitments: notices.map(({ lease, hash }) => ({ lease, hash })) }
     }
     const commitments = notices.map(({ lease, input, hash }) => ({ lease, input, hash }))
@@ -216,7 +210,7 @@ export class OutboxRegistry {
     if (!data?.result) return
     const { input, result, signed } = data
     const { manifest } = baseManifestOf(signed)
-    const deadline = result.isResumed || allowsSingleNodeCheckpoints(manifest) ? null : manifest.deadline
+    const deadline = result.isResumed ? null : manifest.deadline
     this.of(target).push({ type: 'commitment', lease, input, hash: result.commitment, deadline, until })
   }
 

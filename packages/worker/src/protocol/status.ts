@@ -82,7 +82,7 @@ export async function estimateRunningTaskProgress(context: WorkerContext): Promi
 }
 
 async function requestStatus(context: WorkerContext, lease: WorkerLease): Promise<CampaignStatus | null> {
-  if (!context.supports(lease.requester, 'campaign-status')) return null
+  if (!context.isRegisteredWith(lease.requester)) return null
   const options = {
     timeout: STATUS_TIMEOUT,
     maxResponseBytes: PROTOCOL_LIMITS.campaignStatus.maxResponseBytes,

@@ -34,7 +34,6 @@ export function createSuspicionReporter(
       await mesh.request(project, SUSPICION_PROTOCOL, encode({ since }), { signal: stopping.signal })
       if (since === null) withdrawn.add(project)
     } catch (error) {
-      // Agents up to 0.6.0 lack the protocol.
       logger.debug({ project, error: errorText(error) }, 'a suspicion could not be reported')
       if (retryDelay >= REPEAT_PERIOD || stopping.signal.aborted) return
       retries.get(project)?.()

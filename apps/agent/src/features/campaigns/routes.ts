@@ -16,7 +16,6 @@ import { createDisconnectSignal, type RouteHandlers } from '../../http/register-
 import { listCampaignsWithTransfers } from '../../http/transfer-views.ts'
 import { archiveJobResults } from './archive.ts'
 import { createHistoryHandlers } from './history.ts'
-import { createLargeOutputProbe } from './peer-features.ts'
 import { sendCampaignJson, sendResultStream } from './results.ts'
 
 /** The largest task input or module that can be streamed. */
@@ -34,9 +33,8 @@ function throwUnknownBlock(digest: string): never {
 export function createCampaignHandlers(
   components: Uses<'blocks' | 'jobs' | 'mesh' | 'requester' | 'throughput'>,
 ): RouteHandlers<typeof campaignRoutes & typeof historyRoutes & typeof runRoutes> {
-  const { requester, blocks, init, mesh, paths, throughput, clock, jobs } = components
+  const { requester, blocks, init, paths, throughput, clock, jobs } = components
   const client = createControlClient(paths.socket)
-  const probeLargeOutputs = createLargeOutputProbe(mesh)
   const requireBlock = async (digest: string): Promise<Uint8Array> =>
     (await blocks.get(digest as Digest)) ?? throwUnknownBlock(digest)
   const withTimeLeft = (campaign: CampaignSummary): CampaignSummaryView => {
@@ -187,7 +185,8 @@ export function createCampaignHandlers(
       const campaign = requester.list([id]).find((one) => one.id === id)
       return { notices: campaign ? await listWaitNotices(client, campaign, query.idleMs) : [] }
     },
-    peerFeatures: async () => ({ largeOutputs: await probeLargeOutputs() }),
+    // Every supported peer accepts large outputs. Clients of 0.7.0 still ask.
+    peerFeatures: async () => ({ largeOutputs: true }),
     prepareProgram: async (request) => {
       const { body } = request
       if (body === undefined) throw new AskeeError('control/bad-request', 'expected application/octet-stream')

@@ -65,7 +65,7 @@ export interface ComputeComponents extends NodeExecutors, CredentialSources {
   /** Publishes reports on volunteers. */
   readonly reports: Pick<ReportExchange, 'publishIfDue'>
   /** Records each interaction with another node. */
-  readonly personality: Pick<PersonalityService, 'observe' | 'announcementFor' | 'verify' | 'greetingOf'>
+  readonly personality: Pick<PersonalityService, 'observe' | 'announcementFor' | 'verify'>
   /** Records each node that makes a verified offer. */
   readonly knownPeers: Pick<KnownPeers, 'addVolunteer'>
 }
@@ -105,7 +105,6 @@ export function createComputeService(
       identity,
       verifyToken,
       verifyFleetCertificate,
-      greetingOf: (node) => personality.greetingOf(node),
       verifyPersonality: (announcement) => personality.verify(announcement),
       revocations,
       blocks,

@@ -35,7 +35,7 @@ export function createConsentPeriodReporter(components: Components): ConsentPeri
   const { consents, mesh, worker, timers, logger } = components
   /** The connected projects that have answered an application, each with the end that was last sent to it. */
   const sent = new Map<NodeId, number | null>()
-  /** Connected projects up to version 0.6.0, which penalize each such request. */
+  /** Connected projects that lack the protocol. They penalize each such request. */
   const unsupported = new Set<NodeId>()
   const stopping = new AbortController()
   const cleanup: (() => void)[] = []

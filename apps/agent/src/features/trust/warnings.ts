@@ -72,7 +72,7 @@ export function createWarningService(components: WarningComponents): WarningServ
       .flatMap(({ node, standing }) => (isMember(node, standing) ? node : []))
   }
 
-  /** An issuer of an earlier version serves no name, but this computer may have its invitation. */
+  /** An issuer may have served no name yet, but this computer may have its invitation. */
   function nameOf(issuer: NodeId): string | null {
     const invitation = () => consents.list().find(({ manifest }) => manifest.requester === issuer)
     return names.get(issuer) ?? invitation()?.manifest.name ?? null

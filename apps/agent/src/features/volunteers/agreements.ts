@@ -46,9 +46,9 @@ interface Check {
 }
 
 /**
- * Adds volunteers to the roster as soon as they agree. Agents and tabs of every release since 0.3.0 apply to a project when they
- * connect, but only while they have a live consent for it. The token itself arrives only with an offer for a job. Until then, agents
- * after 0.6.0 report when it expires. Any other end shows in a delivered revocation, or in an unanswered request for an application.
+ * Adds volunteers to the roster as soon as they agree. Agents and tabs apply to a project when they connect, but only while they
+ * have a live consent for it. The token itself arrives only with an offer for a job. Until then, agents report when it expires.
+ * Any other end shows in a delivered revocation, or in an unanswered request for an application.
  */
 export function createAgreementTracker(components: AgreementTrackerComponents): Startable {
   const { roster, requester, revocationExchange, invitations, mesh, clock, timers } = components

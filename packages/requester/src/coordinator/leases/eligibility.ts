@@ -53,11 +53,6 @@ export const LASTING_JOB_FILTERS = [
     rejects: (node, now, { config }) =>
       node.consentExpires <= now + Math.min(config.wallTime, MIN_CONSENT_LEFT),
   },
-  {
-    name: 'outdated',
-    description: "The job has lasted longer than the computer's version of Askee allows.",
-    rejects: ({ deadline }, now) => deadline !== undefined && now >= deadline,
-  },
 ] as const satisfies readonly JobFilter[]
 
 export const JOB_FILTERS = [

@@ -34,8 +34,7 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
   const window = known && Math.max(1, known.window + slots - known.slots)
   if (event.replaces !== null) evictNode(ctx, event.replaces)
   // An offer replaces the node's terms and presence, but not its conduct.
-  const { features, deadline, cramped, paused, unconsented, isExpelled, ...conduct }: Partial<NodeRecord> =
-    known ?? {}
+  const { features, cramped, paused, unconsented, isExpelled, ...conduct }: Partial<NodeRecord> = known ?? {}
   const node: NodeRecord = {
     ...conduct,
     id: event.node,
@@ -47,7 +46,6 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
     reputation: event.reputation,
     engine: event.engine ?? null,
     ...(event.features === undefined || event.features.length === 0 ? {} : { features: event.features }),
-    ...(event.deadline !== undefined && { deadline: event.deadline }),
     ...(event.predecessors?.length && { predecessors: event.predecessors }),
     slots,
     queue,

@@ -8,7 +8,6 @@ import { countMissingReplicas, leasesByStage } from '../state/votes.ts'
 import { enableBuffer } from './buffers.ts'
 import { isFarOverTimeLimit } from './failures.ts'
 import { findLeaseHeldBy, settleLease } from './leases.ts'
-import { supportsLongTasks } from './older-peers.ts'
 import { markStarted } from './waiting-leases.ts'
 
 /** Maximum ratio of a task's wall-clock time to its CPU time. The lowest CPU limit that a consent can set is 1 %. */
@@ -66,8 +65,6 @@ export function cancelSurplusReplicas(ctx: StepContext, task: OpenTask, returned
   const { live, away } = leasesByStage(state, task)
   const surplus = -countMissingReplicas(state, task) - away.filter(({ awaitedUntil }) => awaitedUntil).length
   if (surplus <= 0 || live.every(({ progress, isWaiting }) => progress === undefined && !isWaiting)) return
-  // A node that reports no progress may be nearly done.
-  if (!live.every(({ node }) => supportsLongTasks(state.nodes[node]))) return
   const mayDiscard = task.replicas - task.leases.length < MAX_DISCARDED_LEASES
   const slowestFirst = live
     .filter(({ isReplaced, isDrawn, id }) => !isReplaced && (!isDrawn || id === returned.id))

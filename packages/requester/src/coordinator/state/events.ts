@@ -1,6 +1,5 @@
 import type { EnginePolicy } from '@askee/compute-protocol/engine-policy'
 import type { ProtocolFeature } from '@askee/compute-protocol/features'
-import type { LegacyCheckpointRef } from '@askee/compute-protocol/messages'
 import type { Digest, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { FailureStreak, NodeRankingPolicy } from '@askee/routing'
 import type { AccusationRecord, SettlementRecord } from './state.ts'
@@ -32,10 +31,8 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
       engine?: EngineName
       slots: number
       queue: number
-      /** Protocol features that the node supports; absent for nodes of the first release. */
+      /** Protocol features that the node supports. */
       features?: readonly ProtocolFeature[]
-      /** Set if the campaign ends earlier for this node than for others. */
-      deadline?: Timestamp
       /** The node's consecutive failures in other campaigns; absent if its last task succeeded. */
       failures?: FailureStreak
       /** Earlier identities of the same member. The node gets no task that one of them has answered. */
@@ -78,7 +75,6 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
       isPaused: boolean
     }
   /** The requester has downloaded a checkpoint that one node reported and no other node has confirmed. */
-  | { type: 'saved'; node: NodeId; lease: LeaseId; saved: LegacyCheckpointRef }
   /** A node reported the progress of a running task. `fuel` is the amount used so far, as a decimal string. */
   | { type: 'advanced'; node: NodeId; lease: LeaseId; cpuTime: Milliseconds; fuel: string }
   /** The requester has downloaded a checkpoint that f+1 nodes agreed on. */

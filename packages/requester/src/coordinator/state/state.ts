@@ -89,12 +89,6 @@ export interface CoordinatorConfig {
   readonly deadline: Timestamp
   /** The campaign also expires when no task advances for this long. */
   readonly stallTimeout?: Milliseconds
-  /** The terms of an extended manifest without its extension, for nodes that lack the feature `long-tasks`. */
-  readonly base?: {
-    readonly deadline: Timestamp
-    /** Whether the manifest without its extension allows less memory than the module declares. */
-    readonly hasLessMemory: boolean
-  }
   readonly minReputation: number
   readonly wallTime: Milliseconds
   /** Which engines must agree on a result. Default `any`. */
@@ -219,7 +213,7 @@ export interface LeaseRecord {
   readonly isDrawn?: true
   /** Set if the lease is away because its task is frozen while a person uses the machine. */
   readonly frozen?: true
-  /** The node's last progress report. Absent for short tasks, and for nodes whose Askee version sends no such reports. */
+  /** The node's last progress report. Absent for short tasks. */
   readonly progress?: {
     readonly cpuTime: Milliseconds
     /** Fuel used so far, as a decimal string. */
@@ -272,8 +266,6 @@ export interface NodeRecord {
   readonly engine: EngineName | null
   /** Protocol features that the node supports; absent if there are none. */
   readonly features?: readonly ProtocolFeature[]
-  /** Set if the campaign ends earlier for this node than for others. */
-  readonly deadline?: Timestamp
   readonly slots: number
   /** Maximum number of uncommitted leases that the node accepts. */
   readonly queue: number

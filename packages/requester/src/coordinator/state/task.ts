@@ -1,4 +1,3 @@
-import type { LegacyCheckpointRef } from '@askee/compute-protocol/messages'
 import type { Digest, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { DisputingLeasePair, EngineName, RefereeResult, Vote } from './types.ts'
 
@@ -103,8 +102,6 @@ interface FailedAttempts {
 interface TaskCheckpoints {
   /** The newest checkpoint that f+1 nodes agreed on and that the requester has downloaded. */
   readonly agreed: AgreedCheckpoint | null
-  /** The newest checkpoint that a single node uploaded. */
-  readonly unconfirmed: LegacyCheckpointRef | null
   /** The nodes that were offered the agreed checkpoint. Tracked only in campaigns with a referee. */
   readonly resumers: readonly NodeId[]
 }
@@ -169,7 +166,7 @@ const EMPTY_HISTORY: TaskHistory = {
   cpuTime: null,
   reference: null,
   attempts: { losses: 0, pausedUntil: 0, tried: {}, misfits: {}, failures: null },
-  checkpoints: { agreed: null, unconfirmed: null, resumers: [] },
+  checkpoints: { agreed: null, resumers: [] },
   review: {
     audit: 'undrawn',
     isSpotChecked: false,

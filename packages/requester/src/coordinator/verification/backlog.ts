@@ -26,10 +26,8 @@ interface Dispute {
 export function reviewBacklog(ctx: StepContext, task: number): number[] {
   const { state } = ctx
   const disputes = findDisputes(state)
-  const { reference, status, checkpoints } = state.tasks[task] as TaskRecord
-  // A node could be misled by the checkpoint of a single other node.
-  if (reference !== null && status === 'accepted' && checkpoints.unconfirmed === null)
-    updateReferee(ctx, { probeTask: task })
+  const { reference, status } = state.tasks[task] as TaskRecord
+  if (reference !== null && status === 'accepted') updateReferee(ctx, { probeTask: task })
   if (disputes.length === 0) updateReferee(ctx, { isOverloaded: undefined })
   else if (exceedsCapacity(state, countRunsNeeded(disputes))) updateReferee(ctx, { isOverloaded: true })
   return disputes.sort((a, b) => b.liars - a.liars).map(({ index }) => index)

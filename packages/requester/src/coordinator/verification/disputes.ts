@@ -35,8 +35,6 @@ export function findDisputants(
   revealed: Leases,
 ): DisputingLeasePair | undefined {
   if (config.disputes === undefined || task.dispute.kind !== 'none') return undefined
-  // A node that resumed from one other node's checkpoint may have signed a result that its own trace refutes.
-  if (task.checkpoints.unconfirmed !== null) return undefined
   const canDispute = ({ node, isSettled, isResumed }: LeaseRecord): boolean | undefined =>
     !isSettled && !isResumed && nodes[node]?.present && nodes[node].features?.includes('disputes')
   const [one, other] = groupVotes(revealed).flatMap((group) => group.find(canDispute) ?? [])

@@ -28,8 +28,7 @@ export function mayRepeat({ state, now }: StepContext, task: OpenTask, revealed:
   if (!task.review.isOwnDraw || task.review.audit !== 'volunteer' || isInRelaxedSample(state, task.index))
     return false
   // After a checkpoint of another node, two different answers would not show which machine is faulty.
-  if (vote.repetition || vote.isSettled || vote.isResumed || task.checkpoints.unconfirmed !== null)
-    return false
+  if (vote.repetition || vote.isSettled || vote.isResumed) return false
   if (state.isHeld || !isNodeAvailable(state, node, now) || node.inFlight >= node.queue) return false
   const isCompared =
     (node.comparisons ?? 0) > 0 ||

@@ -91,8 +91,7 @@ function keepStraggler(ctx: StepContext, lease: LeaseRecord): void {
  * the task, or the node may have resumed from a forged checkpoint.
  */
 function rejectIfProven(ctx: StepContext, task: AcceptedTask, lease: LeaseRecord): void {
-  const isMisled = task.checkpoints.unconfirmed !== null || lease.isResumed
-  if (task.reference !== null && !isMisled) {
+  if (task.reference !== null && !lease.isResumed) {
     rejectAnswer(ctx, task, lease)
     return
   }
