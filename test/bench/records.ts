@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type CampaignId, type Digest, digestOf, systemRandom } from '@askee/core'
 import { MIB } from '@askee/core/units'
-import { createBlockStore, openDatabase } from '@askee/store'
+import { createBlockStore, JOURNAL_MIGRATIONS, openDatabase } from '@askee/store'
 import { collectDuringRecords, tuneGarbageCollection } from '../../apps/cli/src/garbage-collection.ts'
 import { saveRecord, verifyRecord, writeRecord } from '../../packages/record/src/index.ts'
 import {
@@ -22,7 +22,6 @@ import {
 } from '../../packages/record/test/support.ts'
 import { openEvidence } from '../../packages/requester/src/campaigns/evidence.ts'
 import { createJournal } from '../../packages/requester/src/journal/journal.ts'
-import { JOURNAL_MIGRATIONS } from '../../packages/requester/src/journal/migrations.ts'
 import { OutputStore } from '../../packages/requester/src/transfers/outputs.ts'
 
 /** The tasks, and the bytes of each one's input file. Each task has two receipts, and four files in the record. */

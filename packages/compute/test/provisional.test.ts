@@ -1,9 +1,9 @@
 import { verifyManifest } from '@askee/compute-protocol/manifest'
 import type { Digest } from '@askee/core'
+import { JOURNAL_MIGRATIONS } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignReport, CampaignSpec } from '../../requester/src/api.ts'
 import { deriveManifestNonce } from '../../requester/src/campaigns/submit.ts'
-import { JOURNAL_MIGRATIONS } from '../../requester/src/journal/migrations.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { createCheatingTask, honestTask } from './support/function-executor.ts'
 

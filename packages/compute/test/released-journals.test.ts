@@ -3,14 +3,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { type Fuel, utf8 } from '@askee/core'
-import { openDatabase } from '@askee/store'
+import { JOURNAL_MIGRATIONS, openDatabase } from '@askee/store'
 import { expect, it, onTestFinished } from 'vitest'
 import {
   type CoordinatorState,
   DEFAULT_COORDINATOR_POLICY,
 } from '../../requester/src/coordinator/state/state.ts'
 import { createJournal } from '../../requester/src/journal/journal.ts'
-import { JOURNAL_MIGRATIONS } from '../../requester/src/journal/migrations.ts'
 import { Cluster } from './support/cluster.ts'
 import {
   createFunctionExecutor,

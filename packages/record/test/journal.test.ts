@@ -2,6 +2,7 @@
 import { createReadStream } from 'node:fs'
 import type { Requester } from '@askee/compute'
 import { type CampaignId, digestOf } from '@askee/core'
+import { JOURNAL_MIGRATIONS } from '@askee/store'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from '../../compute/test/support/cluster.ts'
 import {
@@ -15,7 +16,6 @@ import {
   STEP_FUEL,
   SteppingExecutor,
 } from '../../compute/test/support/stepping-executor.ts'
-import { JOURNAL_MIGRATIONS } from '../../requester/src/journal/migrations.ts'
 import { saveRecord, verifyRecord, writeRecord } from '../src/index.ts'
 import { Bench, type Files, linesOf, PORTS, reseal, unpack, withLines } from './support.ts'
 

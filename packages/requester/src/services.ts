@@ -1,5 +1,11 @@
 import type { CampaignId, NodeId } from '@askee/core'
-import { createDeferredSync, type Database, type DeferredSync, openDatabase } from '@askee/store'
+import {
+  createDeferredSync,
+  type Database,
+  type DeferredSync,
+  JOURNAL_MIGRATIONS,
+  openDatabase,
+} from '@askee/store'
 import { AdmissionService } from './admission/service.ts'
 import type { Campaign } from './campaigns/campaign.ts'
 import { JobQueue, type JobQueueContext } from './campaigns/jobs.ts'
@@ -8,7 +14,6 @@ import type { RequesterComponents } from './components.ts'
 import type { RequesterContext } from './context.ts'
 import { History } from './history/history.ts'
 import { createJournal } from './journal/journal.ts'
-import { JOURNAL_MIGRATIONS } from './journal/migrations.ts'
 import { EffectSender } from './protocol/effect-sender.ts'
 import { ResultChecker } from './referee/checking.ts'
 import { DisputeResolver } from './referee/dispute-resolver.ts'

@@ -7,13 +7,11 @@ import { computeResultCommitment, digestOfResultClaim } from '@askee/compute-pro
 import { type CampaignId, digestOf, type Fuel, type LeaseId, type NodeId, toHex, utf8 } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { openDatabase } from '@askee/store'
+import { JOURNAL_MIGRATIONS, openDatabase } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { applyCoordinatorEvent } from '../src/coordinator/machine.ts'
-import type { CoordinatorEvent } from '../src/coordinator/state/events.ts'
 import { type CoordinatorState, DEFAULT_COORDINATOR_POLICY } from '../src/coordinator/state/state.ts'
 import { createJournal, type Journal } from '../src/journal/journal.ts'
-import { JOURNAL_MIGRATIONS } from '../src/journal/migrations.ts'
 
 /** A campaign report that the first release produced from the fixture journal. */
 interface FixtureReport {
@@ -102,52 +100,85 @@ describe('a journal of the first release', () => {
     }
     expect([...given].sort((a, b) => a - b)).toEqual(open)
   })
+})
 
-  it('CMP-2 is migrated with one vote per node, even if a node revealed two leases of one task', () => {
-    const worker = createIdentity(seededRandom(1))
-    const [node, module] = [worker.id as NodeId, digestOf(utf8('module'))]
-    const campaign = digestOf(utf8('campaign')) as string as CampaignId
-    const database = openDatabase(path, JOURNAL_MIGRATIONS.slice(0, 1))
-    const config = {
-      campaign,
-      f: 1,
-      count: 1,
-      deadline: 1e9,
-      minReputation: 0,
-      wallTime: 1000,
-      engines: 'any',
-    }
+interface Answer {
+  readonly worker: number
+  readonly output?: string
+  readonly engine?: string
+  readonly breaksCommitment?: true
+}
+
+/** Writes a campaign of one task with f = 1 and these answers into the journal, and returns its migrated state. */
+function migrate(answers: readonly Answer[], engines = 'any', last: object[] = []): CoordinatorState {
+  const module = digestOf(utf8('module'))
+  const campaign = digestOf(utf8('campaign')) as string as CampaignId
+  const database = openDatabase(path, JOURNAL_MIGRATIONS.slice(0, 1))
+  const config = { campaign, f: 1, count: 1, deadline: 1e9, minReputation: 0, wallTime: 1000, engines }
+  database
+    .prepare('INSERT INTO campaigns (id, manifest, config, submitted) VALUES (?, ?, ?, 0)')
+    .run(campaign, new Uint8Array(1), JSON.stringify({ ...config, policy: DEFAULT_COORDINATOR_POLICY }))
+  const events = answers.flatMap(({ worker, output = 'right', engine = 'v8', breaksCommitment }, i) => {
+    const identity = createIdentity(seededRandom(worker))
+    const [node, lease] = [identity.id as NodeId, String(i).repeat(32) as LeaseId]
+    const result = { input: module, output: digestOf(utf8(output)), trap: null, fuel: 1n as Fuel }
+    const nonce = new Uint8Array(32)
+    const claim = digestOfResultClaim({ module, ...result })
+    const document = signReceipts(identity, {
+      ...{ v: 1, campaign, node, module, consent: campaign.slice(0, 32) },
+      receipts: [{ task: 0, lease, nonce, ...result }],
+    })
     database
-      .prepare('INSERT INTO campaigns (id, manifest, config, submitted) VALUES (?, ?, ?, 0)')
-      .run(campaign, new Uint8Array(1), JSON.stringify({ ...config, policy: DEFAULT_COORDINATOR_POLICY }))
-    const reveal = (lease: LeaseId): CoordinatorEvent[] => {
-      const result = { input: module, output: module, trap: null, fuel: 1n as Fuel }
-      const nonce = new Uint8Array(32)
-      const claim = digestOfResultClaim({ module, ...result })
-      const document = signReceipts(worker, {
-        ...{ v: 1, campaign, node, module, consent: campaign.slice(0, 32) },
-        receipts: [{ task: 0, lease, nonce, ...result }],
-      })
-      database
-        .prepare("INSERT INTO documents (campaign, digest, kind, document) VALUES (?, ?, 'receipts', ?)")
-        .run(campaign, digestOf(document), document)
-      const about = { now: 1, node, document: digestOf(document) }
-      const vote = { output: module, trap: null, fuel: '1' }
-      return [
-        {
-          type: 'committed',
-          ...about,
-          commits: [{ lease, hash: computeResultCommitment(claim, nonce, node, lease) }],
-        },
-        { type: 'revealed', ...about, reveals: [{ lease, vote, claim, nonce: toHex(nonce) }] },
-      ]
-    }
-    const events = [reveal('a'.repeat(32) as LeaseId), reveal('b'.repeat(32) as LeaseId)].flat()
-    database
-      .prepare('INSERT INTO events (campaign, sequence, events) VALUES (?, 1, ?)')
-      .run(campaign, JSON.stringify(events))
-    database.close()
-    const [task] = opened((journal) => journal.state(campaign)).tasks
-    expect([task?.outcome, task?.leases]).toEqual([null, ['a'.repeat(32)]])
+      .prepare("INSERT INTO documents (campaign, digest, kind, document) VALUES (?, ?, 'receipts', ?)")
+      .run(campaign, digestOf(document), document)
+    const about = { now: 1, node, document: digestOf(document) }
+    const vote = { output: result.output, trap: null, fuel: '1' }
+    const hash = breaksCommitment ? module : computeResultCommitment(claim, nonce, node, lease)
+    return [
+      { type: 'offered', now: 1, node, engine, slots: 1, queue: 1, replaces: null },
+      { type: 'committed', ...about, commits: [{ lease, hash }] },
+      { type: 'revealed', ...about, reveals: [{ lease, vote, claim, nonce: toHex(nonce) }] },
+    ]
+  })
+  database
+    .prepare('INSERT INTO events (campaign, sequence, events) VALUES (?, 1, ?)')
+    .run(campaign, JSON.stringify([...events, ...last]))
+  database.close()
+  return opened((journal) => journal.state(campaign))
+}
+
+describe('the votes in a journal of the first release', () => {
+  const [a, b, c, d] = [{ worker: 1 }, { worker: 2 }, { worker: 3 }, { worker: 4 }]
+  const wrong = { output: 'wrong' }
+
+  it.each<[string, Answer[], string, string[]]>([
+    ['two of one node', [a, a], 'any', ['cancelled']],
+    ['two majorities', [a, b, { ...c, ...wrong }, { ...d, ...wrong }], 'any', Array(4).fill('cancelled')],
+    ['a broken commitment', [a, { ...b, breaksCommitment: true }], 'any', ['cancelled', 'rejected']],
+    ['one engine of two', [a, b], 'diverse', ['cancelled', 'cancelled']],
+  ])('CMP-2 decide nothing with %s', (_, answers, engines, settlements) => {
+    const { phase, tasks, credit, unsettled } = migrate(answers, engines)
+    expect([phase, tasks[0]?.status, credit]).toEqual(['running', 'open', {}])
+    expect(Object.values(unsettled).map(({ outcome }) => outcome)).toEqual(settlements)
+  })
+
+  it('CMP-2 decide with a majority, and accuse the node that it outvoted', () => {
+    const settled = { type: 'settled', now: 2, leases: ['0'.repeat(32)] }
+    const state = migrate([a, { ...b, ...wrong }, { ...c, engine: 'wasmtime' }], 'diverse', [settled])
+    expect(state).toMatchObject({
+      phase: 'finished',
+      tasks: [{ outcome: { vote: { output: digestOf(utf8('right')) } }, agreed: { v8: 1, wasmtime: 1 } }],
+      accusations: [{ lease: '1'.repeat(32), offence: 'wrong-result' }],
+    })
+    expect(Object.values(state.nodes).filter(({ accused }) => accused)).toHaveLength(1)
+    expect(Object.values(state.unsettled).map(({ outcome }) => outcome)).toEqual(['rejected', 'accepted'])
+  })
+
+  it('CMP-2 leave a cancelled campaign cancelled', () => {
+    expect(migrate([a], 'any', [{ type: 'cancelled', now: 2, reason: 'enough' }])).toMatchObject({
+      phase: 'cancelled',
+      cancelled: 'enough',
+      tasks: [{ status: 'undecidable' }],
+    })
   })
 })

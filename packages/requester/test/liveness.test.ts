@@ -1,5 +1,5 @@
 import type { LeaseId, NodeId } from '@askee/core'
-import { openDatabase } from '@askee/store'
+import { JOURNAL_MIGRATIONS, openDatabase } from '@askee/store'
 import { wilsonLowerBound } from '@askee/trust'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -14,7 +14,6 @@ import {
   recordHeartbeat,
   stopMonitoring,
 } from '../src/coordinator/liveness.ts'
-import { JOURNAL_MIGRATIONS } from '../src/journal/migrations.ts'
 import { BatchQueue } from '../src/protocol/batch-queue.ts'
 import { createJournalReputationSource } from '../src/volunteers/reputation.ts'
 

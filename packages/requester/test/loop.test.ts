@@ -1,14 +1,13 @@
 import type { SignedManifest } from '@askee/compute-protocol/manifest'
 import { silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { createRouter } from '@askee/routing'
-import { openDatabase } from '@askee/store'
+import { JOURNAL_MIGRATIONS, openDatabase } from '@askee/store'
 import { expect, it } from 'vitest'
 import { createCampaign } from '../src/campaigns/campaign.ts'
 import { CoordinatorLoop } from '../src/campaigns/loop.ts'
 import { initialCoordinatorState } from '../src/coordinator/records.ts'
 import { DEFAULT_COORDINATOR_POLICY } from '../src/coordinator/state/state.ts'
 import { createJournal } from '../src/journal/journal.ts'
-import { JOURNAL_MIGRATIONS } from '../src/journal/migrations.ts'
 
 function createTestCampaign() {
   const config = { campaign: 'c' as never, f: 0, count: 1, deadline: 1e15, minReputation: 0, wallTime: 1000 }

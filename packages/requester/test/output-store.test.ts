@@ -1,10 +1,9 @@
 import { type CampaignId, digestOf } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { MIB } from '@askee/core/units'
-import { openDatabase } from '@askee/store'
+import { JOURNAL_MIGRATIONS, openDatabase } from '@askee/store'
 import { expect, it, onTestFinished } from 'vitest'
 import { createJournal } from '../src/journal/journal.ts'
-import { JOURNAL_MIGRATIONS } from '../src/journal/migrations.ts'
 import { OutputStore } from '../src/transfers/outputs.ts'
 
 it('OPS-4 a campaign stays at the storage limit when an earlier output has been written meanwhile', async () => {

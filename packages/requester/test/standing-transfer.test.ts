@@ -1,10 +1,9 @@
 import { fromUtf8, type NodeId, silentLogger, utf8 } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import type { Identity } from '@askee/keys'
-import { openDatabase } from '@askee/store'
+import { JOURNAL_MIGRATIONS, openDatabase } from '@askee/store'
 import { describe, expect, it } from 'vitest'
 import { AdmissionRegistry } from '../src/admission/registry.ts'
-import { JOURNAL_MIGRATIONS } from '../src/journal/migrations.ts'
 
 const [STOLEN, NEW, THIEF, LATER] = ['stolen', 'new', 'thief', 'later'] as [NodeId, NodeId, NodeId, NodeId]
 

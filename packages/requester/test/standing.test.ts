@@ -3,12 +3,11 @@ import { fromUtf8, type NodeId, silentLogger, utf8 } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { DAY, HOUR } from '@askee/core/units'
 import type { Identity } from '@askee/keys'
-import { openDatabase, TRUST_MIGRATIONS } from '@askee/store'
+import { JOURNAL_MIGRATIONS, openDatabase, TRUST_MIGRATIONS } from '@askee/store'
 import { createTrustStore } from '@askee/trust'
 import { describe, expect, it } from 'vitest'
 import { AdmissionRegistry } from '../src/admission/registry.ts'
 import type { MemberChange } from '../src/api.ts'
-import { JOURNAL_MIGRATIONS } from '../src/journal/migrations.ts'
 
 const [A, B, C] = ['a', 'b', 'c'] as [NodeId, NodeId, NodeId]
 const PROJECT = 'project' as NodeId

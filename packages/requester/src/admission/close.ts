@@ -1,5 +1,4 @@
-import { type DatabaseEncryptionOptions, openDatabase } from '@askee/store'
-import { JOURNAL_MIGRATIONS } from '../journal/migrations.ts'
+import { type DatabaseEncryptionOptions, JOURNAL_MIGRATIONS, openDatabase } from '@askee/store'
 import { AdmissionStore } from './store.ts'
 
 /**

@@ -4,6 +4,7 @@
  */
 
 export { AUDIT_MIGRATIONS } from './audit.ts'
+export { JOURNAL_MIGRATIONS } from './journal.ts'
 export { LEDGER_MIGRATIONS } from './ledger.ts'
 export { migrateDatabase } from './migrate.ts'
 export { PERSONALITY_MIGRATIONS } from './personality.ts'

@@ -1,5 +1,5 @@
-/** Migrations of the journal's JSON values. They use none of the coordinator's types or defaults, because those may change. */
-import type { Database } from '@askee/store'
+/** Migrations of the journal's JSON values. */
+import type { Database } from '../database.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
@@ -18,18 +18,20 @@ const SNAPSHOT_TABLES = {
 
 /** Migration 6: splits each snapshot of a campaign's whole state into records. */
 export function splitSnapshots(database: Database): void {
-  const put = database.prepare(PUT_RECORD)
   const select = database.prepare('SELECT snapshot FROM campaigns WHERE id = ?').pluck()
-  for (const id of database.prepare('SELECT id FROM campaigns WHERE snapshot IS NOT NULL').pluck().all()) {
-    const snapshot = JSON.parse(select.get(id) as string) as Json
-    const { phase, cancelled, nextFresh, poolChangedAt, stuckSince } = snapshot
-    put.run(id, 'campaign', JSON.stringify({ phase, cancelled, nextFresh, poolChangedAt, stuckSince }))
-    for (const [table, kind] of Object.entries(SNAPSHOT_TABLES)) {
-      for (const [key, value] of Object.entries(snapshot[table] as Json))
-        put.run(id, `${kind}/${key}`, JSON.stringify(value))
-    }
-  }
+  const ids = database.prepare('SELECT id FROM campaigns WHERE snapshot IS NOT NULL').pluck().all()
+  for (const id of ids as string[]) putSnapshot(database, id, JSON.parse(select.get(id) as string))
   database.exec('UPDATE campaigns SET snapshot = NULL')
+}
+
+export function putSnapshot(database: Database, id: string, snapshot: Json): void {
+  const put = database.prepare(PUT_RECORD)
+  const { phase, cancelled, nextFresh, poolChangedAt, stuckSince } = snapshot
+  put.run(id, 'campaign', JSON.stringify({ phase, cancelled, nextFresh, poolChangedAt, stuckSince }))
+  for (const [table, kind] of Object.entries(SNAPSHOT_TABLES)) {
+    for (const [key, value] of Object.entries(snapshot[table] as Json))
+      put.run(id, `${kind}/${key}`, JSON.stringify(value))
+  }
 }
 
 /** Migration 7: rewrites the configuration, tasks and nodes of every campaign. */
@@ -73,8 +75,6 @@ function upgradeNode(node: Json, { base }: Json): Json {
 }
 
 function upgradeTask(task: Json, index: number): Json {
-  // Migration 2 runs the current coordinator, which writes the current format.
-  if ('status' in task) return task
   const { leases, replicas, stragglersUntil, cpuTime, reference, outcome } = task
   const checkpoints = { agreed: task.agreedCheckpoint, unconfirmed: task.checkpoint, resumers: task.resumers }
   return {

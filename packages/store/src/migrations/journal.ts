@@ -1,6 +1,6 @@
-import type { Migration } from '@askee/store'
-import { migrateEventJournal } from './event-journal.ts'
-import { splitSnapshots, upgradeRecords } from './record-migrations.ts'
+import { migrateEventJournal } from './journal-events.ts'
+import { splitSnapshots, upgradeRecords } from './journal-records.ts'
+import type { Migration } from './migrate.ts'
 
 export const JOURNAL_MIGRATIONS: readonly Migration[] = [
   {
