@@ -1,10 +1,9 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { CONSENT_MIGRATIONS } from '@askee/consent'
 import { errorCode } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
-import { lockDirectory, openDatabase } from '@askee/store'
+import { CONSENT_MIGRATIONS, lockDirectory, openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it } from 'vitest'
 import { DEFAULT_AGENT_INIT, startAgent } from '../src/index.ts'
 

@@ -24,12 +24,10 @@ describe('the consent and campaign commands', () => {
     expect(excessLimitWarnings({ storageGbMax: 0.5 }, LIMITS)).toEqual([])
   })
 
-  it('CON-3 accept the hash of the consent text that an earlier version showed, but record agreement to that older text only', async () => {
-    const about = 'The requester may tell others how reliably this computer works.'
-    const question = { text: `A\nB\n${about}\n\nC`, differences: null, notes: [], declined: '' }
-    const [now, before, details] = [question.text, 'A\nB\n\nC', 'C'].map(digestOfConsentText)
-    const granted = [now, before, details].map((accepted) => askForAgreement(question, accepted))
-    expect(await Promise.all(granted)).toEqual([now, before, before])
+  it('CON-3 accept only the hash of the text that they show', async () => {
+    const question = { text: 'A\n\nB', differences: null, notes: [], declined: '' }
+    const hash = digestOfConsentText(question.text)
+    expect(await askForAgreement(question, hash)).toBe(hash)
     await expect(askForAgreement(question, digestOfConsentText('B'))).rejects.toMatchObject({
       code: 'cli/consent-required',
     })

@@ -8,8 +8,8 @@ import { createPublicKey, type KeyObject, verify } from 'node:crypto'
 import { systemClock, systemRandom } from '@askee/core'
 import { benchmarkSize } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { openDatabase } from '@askee/store'
-import { CONSENT_MIGRATIONS, createRevocationStore, createTokenVerifier, grantConsent } from '../src/index.ts'
+import { CONSENT_MIGRATIONS, openDatabase } from '@askee/store'
+import { createRevocationStore, createTokenVerifier, grantConsent } from '../src/index.ts'
 import { deriveNarrowerToken } from '../src/testing/index.ts'
 
 /** Verifications per second of CPU time, as medians of interleaved rounds. */

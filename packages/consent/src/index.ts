@@ -10,17 +10,10 @@ export type { ConsentHistory, HistoryEntry, HistoryEventType } from './life/hist
 export { type ConsentInventory, createConsentInventory, type ErasureResult } from './life/inventory.ts'
 export type { ConsentClause } from './life/lines.ts'
 export * from './life/manifest.ts'
-export { CONSENT_MIGRATIONS } from './life/migrations.ts'
 export type * from './life/registry.ts'
 export type { ConsentAction, ConsentEffect, ConsentPhase, ConsentState } from './life/state.ts'
 export { createTableAuditSink } from './life/table-audit-sink.ts'
-export {
-  digestOfConsentText,
-  digestWithoutRecords,
-  digestWithoutRecovery,
-  renderConsentText,
-  resolveAcceptedTextDigest,
-} from './life/text.ts'
+export { digestOfConsentText, renderConsentText } from './life/text.ts'
 export { createConsentRegistry } from './life/volunteer-registry.ts'
 export * from './revocation/exchange.ts'
 export * from './revocation/lookup.ts'

@@ -1,8 +1,9 @@
 import type { NodeId } from '@askee/core'
+import { CONSENT_MIGRATIONS, migrateDatabase } from '@askee/store'
 import { describe, expect, it } from 'vitest'
 import type { ConsentClause, ConsentTerms } from '../src/index.ts'
 import { TEST_TERMS, testRegistry } from '../src/testing/index.ts'
-import { nodeIdentity } from './support.ts'
+import { nodeIdentity, thrownErrorCode } from './support.ts'
 
 const REQUESTER = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN' as NodeId
 const { permissions } = TEST_TERMS
@@ -23,6 +24,8 @@ const untold = '62d26c617c02091701283e08e1916e6517978bb7c001b7f6bf006a5ee7525b53
 const withoutNotices = '7905b73bf4d28b7e352b1e0afef799928a1e10e822df320b8d56e6ad83567794'
 const withoutRecovery = '6b0f0404245443256dd3337a6d5a1ed69f559d8f0072662280f5ebf9c1b0e3c8'
 const OF_0_5 = { untold, withoutNotices, withoutRecovery }
+/** Stands for a digest of 0.6.0, which stored what each one allows. */
+const withRecords = '6'.repeat(64)
 
 /** The hash that a release put into the token, the digests that it stored beside it, and what its text allowed. */
 const RELEASES: [string, string, object, ConsentClause[]][] = [
@@ -40,41 +43,59 @@ const RELEASES: [string, string, object, ConsentClause[]][] = [
   ['0.5.0 for the hash of 0.4.0', withoutRecovery, OF_0_5, NOTICES],
   ['0.5.0 for the hash of 0.2.0', withoutNotices, OF_0_5, SAVED_TASKS],
   ['0.5.0 for the hash of a6873c7', untold, OF_0_5, []],
+  ['0.6.0', withRecords, { clauses: { [withRecords]: ALL, [untold]: [] } }, ALL],
+  [
+    '0.6.0 for the hash of 0.4.0',
+    withoutRecovery,
+    { clauses: { [withRecords]: ALL, [withoutRecovery]: NOTICES } },
+    NOTICES,
+  ],
 ]
 
-function grant(hash?: string, containment: 'contained' | 'browser' = 'contained') {
+function review(containment: 'contained' | 'browser' = 'contained') {
   const parts = testRegistry(nodeIdentity.id)
   const { id } = parts.registry.propose(REQUESTER, TERMS)
-  const { textDigest } = parts.registry.review(id, {}, containment, 'held')
-  return { ...parts, ...parts.registry.grant(id, hash ?? textDigest) }
+  return { ...parts, ...parts.registry.review(id, {}, containment, 'held') }
+}
+
+/** Rewrites the stored consent as a release would have left it, and opens that with today's code. */
+function upgrade(
+  { database, volunteer }: ReturnType<typeof review>,
+  field: 'shown' | 'given',
+  fields: object,
+) {
+  const update = database.prepare('UPDATE lives SET state = json_patch(state, ?)')
+  for (const patch of [{ clauses: null }, fields]) update.run(JSON.stringify({ [field]: patch }))
+  database.pragma('user_version = 4')
+  migrateDatabase(database, 'consents', CONSENT_MIGRATIONS.slice(0, 5))
+  return testRegistry(nodeIdentity.id, { database, volunteer }).registry
 }
 
 describe.each(RELEASES)('the wording of %s', (_, textDigest, stored, allowed) => {
-  it('CON-2 CON-3 is accepted by its hash, and allows only what it named', () => {
-    const { registry, id, clauses } = grant(textDigest)
+  it('CON-3 STO-2 allows only what it named in a consent that the release granted and renewed', () => {
+    const reviewed = review()
+    const { id } = reviewed.registry.grant(reviewed.id, reviewed.textDigest)
+    reviewed.registry.renew(id)
+    const registry = upgrade(reviewed, 'given', { textDigest, ...stored })
+    expect(new Set(registry.limitsOf(id)?.clauses)).toEqual(new Set(allowed))
+  })
+
+  it('CON-3 STO-2 allows the same if the release showed it, and the user agrees after the upgrade', () => {
+    const reviewed = review()
+    const { clauses } = upgrade(reviewed, 'shown', { textDigest, ...stored }).grant(reviewed.id, textDigest)
     expect(new Set(clauses)).toEqual(new Set(allowed))
-    expect(registry.limitsOf(id)?.clauses).toEqual(clauses)
   })
 
-  it('CON-3 allows the same in a consent that the release stored and renewed', () => {
-    const { registry, id, database, volunteer } = grant()
-    registry.renew(id)
-    const patch = JSON.stringify({ given: { clauses: null, textDigest, ...stored } })
-    database.prepare('UPDATE lives SET state = json_patch(state, ?)').run(patch)
-    const upgraded = testRegistry(nodeIdentity.id, { database, volunteer }).registry
-    expect(new Set(upgraded.show(id).clauses)).toEqual(new Set(allowed))
+  it('CON-2 does not grant today’s text', () => {
+    const { registry, id } = review()
+    expect(thrownErrorCode(() => registry.grant(id, textDigest))).toBe('consent/text')
   })
-})
-
-it('CON-3 the current wording allows every clause', () => {
-  expect(new Set(grant().clauses)).toEqual(new Set(ALL))
 })
 
 it.each([
-  ['0.2.0', 'a5bda7ea2854104b8e0aa6bd651316e28071de8f04a6ca7bc18693b9b11e1ed6', SAVED_TASKS],
-  ['0.3.0 and 0.4.0', '2c0d3a45683b00a60d106eea2e905dea3b0c72b7eb751cc2bc0f6ac78fbfa4a1', NOTICES],
-  ['0.5.0', '05c195445ce86511d84bdf6bf91f9123332ca19d3cff00c525bf8d9960b5a6db', IN_TAB],
-  ['today', undefined, IN_TAB],
-])('CON-3 a tab’s wording of %s allows only what it names', (_, hash, allowed) => {
-  expect(new Set(grant(hash, 'browser').clauses)).toEqual(new Set(allowed))
+  ['contained', ALL],
+  ['browser', IN_TAB],
+] as const)('CON-3 today’s text for the sandbox %s allows what it names', (containment, allowed) => {
+  const { registry, id, textDigest } = review(containment)
+  expect(new Set(registry.grant(id, textDigest).clauses)).toEqual(new Set(allowed))
 })

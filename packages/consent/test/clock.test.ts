@@ -1,10 +1,9 @@
 import { silentLogger, systemRandom, type TopicName } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { openDatabase } from '@askee/store'
+import { CONSENT_MIGRATIONS, openDatabase } from '@askee/store'
 import { describe, expect, it } from 'vitest'
 import {
-  CONSENT_MIGRATIONS,
   createConsentTopicRules,
   createRevocationExchange,
   createRevocationStore,

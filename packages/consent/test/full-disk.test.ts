@@ -1,9 +1,8 @@
 import { type AuditEvent, type AuditSink, silentLogger, systemRandom } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
-import { openDatabase } from '@askee/store'
+import { CONSENT_MIGRATIONS, openDatabase } from '@askee/store'
 import { describe, expect, it } from 'vitest'
 import {
-  CONSENT_MIGRATIONS,
   type ConsentEntry,
   type ConsentRegistry,
   createConsentRegistry,

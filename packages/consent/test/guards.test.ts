@@ -11,7 +11,7 @@ it('CON-3 a token cannot be granted for longer than the reviewed terms say', () 
   const asked = { manifest: 'm', terms, until: 1000 }
   const grant = (expires: number) =>
     transitionConsent(
-      { phase: 'reviewed', asked, shown: { terms, textDigest: 'text' } },
+      { phase: 'reviewed', asked, shown: { terms, textDigest: 'text', clauses: [] } },
       { type: 'Grant', now: 0, textDigest: 'text', token: 't', expires },
     )
   expect(grant(terms.lifetime).state.phase).toBe('granted')

@@ -1,8 +1,7 @@
 import { AskeeError, type AuditEvent, type AuditSink, silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
-import { openDatabase } from '@askee/store'
+import { CONSENT_MIGRATIONS, openDatabase } from '@askee/store'
 import { describe, expect, it } from 'vitest'
-import { CONSENT_MIGRATIONS } from '../src/index.ts'
 import { openConsentHistory } from '../src/life/history.ts'
 
 /** Opens a consent history whose audit log throws the error, if any, that `refuses` returns for an event. */

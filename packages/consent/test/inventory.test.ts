@@ -1,7 +1,7 @@
 import { createMemoryBlockStore } from '@askee/core/testing'
-import { openDatabase } from '@askee/store'
+import { CONSENT_MIGRATIONS, openDatabase } from '@askee/store'
 import { describe, expect, it } from 'vitest'
-import { CONSENT_MIGRATIONS, createConsentInventory } from '../src/index.ts'
+import { createConsentInventory } from '../src/index.ts'
 
 const open = () => openDatabase(':memory:', CONSENT_MIGRATIONS)
 const block = (n: number): Uint8Array => new Uint8Array(100).fill(n)

@@ -21,7 +21,7 @@ const anyAction: fc.Arbitrary<(now: number) => ConsentAction> = fc.oneof(
   fc.tuple(fc.option(arbitraryTerms), fc.constantFrom('b', 'c')).map(([terms, text]) => (now: number) => ({
     type: 'Review' as const,
     now,
-    shown: { terms: terms ?? SAMPLE_CONSENT_TERMS, textDigest: digest(text) },
+    shown: { terms: terms ?? SAMPLE_CONSENT_TERMS, textDigest: digest(text), clauses: [] },
   })),
   fc
     .tuple(fc.constantFrom('b', 'c'), fc.integer({ min: 1, max: 20_000 }), fc.integer())
@@ -79,7 +79,7 @@ const anyLife: fc.Arbitrary<readonly Visit[]> = fc
     if (isGranted) {
       const generous = { ...terms, maxRenewals: 31, lifetime: 10_000_000 }
       go({ type: 'Invite', now, asked: { manifest: digest('a'), terms: generous, until: now + 5000 } })
-      go({ type: 'Review', now, shown: { terms: generous, textDigest: digest('b') } })
+      go({ type: 'Review', now, shown: { terms: generous, textDigest: digest('b'), clauses: [] } })
       go({ type: 'Grant', now, textDigest: digest('b'), token: 'first', expires: now + 20_000 })
     }
     for (const [make, pause] of actions) {

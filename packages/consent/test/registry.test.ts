@@ -4,15 +4,9 @@ import { join } from 'node:path'
 import { systemRandom } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { closeWhenSynced, openDatabase } from '@askee/store'
+import { CONSENT_MIGRATIONS, closeWhenSynced, openDatabase } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import {
-  CONSENT_MIGRATIONS,
-  type ConsentTerms,
-  signConsentManifest,
-  verifyConsent,
-  type WorkRequest,
-} from '../src/index.ts'
+import { type ConsentTerms, signConsentManifest, verifyConsent, type WorkRequest } from '../src/index.ts'
 import { verifyCertificate } from '../src/revocation/certificate.ts'
 import { verifyStatusList } from '../src/revocation/status-list.ts'
 import { grantForTest, testRegistry } from '../src/testing/index.ts'

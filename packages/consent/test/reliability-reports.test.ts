@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
 import type { WorkRequest } from '../src/index.ts'
-import { listWordings } from '../src/life/text.ts'
 import { TEST_TERMS, testRegistry } from '../src/testing/index.ts'
 import { nodeIdentity, requester } from './support.ts'
 
@@ -15,12 +14,13 @@ const question: WorkRequest = {
 
 describe('a requester’s reports on a volunteer’s reliability', () => {
   it('CON-1 CON-3 are allowed only if the owner agreed to a text that mentions them', () => {
-    const conducts = [0, 3, 5].map((index) => {
-      const { registry } = testRegistry(nodeIdentity.id)
-      const { id } = registry.propose(requester.id, TEST_TERMS)
-      const { text } = registry.review(id, {}, 'contained')
-      const agreed = listWordings(text)[index]?.digest as string
-      expect(registry.grant(id, agreed).claims?.textDigest).toBe(agreed)
+    const conducts = [['reliability-reports', 'zone-notices'], ['reliability-reports'], []].map((clauses) => {
+      const { registry: first, database, volunteer } = testRegistry(nodeIdentity.id)
+      const { id } = first.propose(requester.id, TEST_TERMS)
+      first.grant(id, first.review(id, {}, 'contained').textDigest)
+      const patch = JSON.stringify({ given: { clauses } })
+      database.prepare('UPDATE lives SET state = json_patch(state, ?)').run(patch)
+      const { registry } = testRegistry(nodeIdentity.id, { database, volunteer })
       const granted = registry.covering(question)?.conduct
       registry.renew(id)
       expect(registry.covering(question)?.conduct).toBe(granted)

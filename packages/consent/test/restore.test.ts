@@ -4,10 +4,9 @@ import { join } from 'node:path'
 import { silentLogger, systemRandom } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { closeWhenSynced, type Database, openDatabase } from '@askee/store'
+import { CONSENT_MIGRATIONS, closeWhenSynced, type Database, openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
-  CONSENT_MIGRATIONS,
   type ConsentRegistry,
   createConsentInventory,
   createConsentTopicRules,

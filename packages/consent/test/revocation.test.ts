@@ -1,11 +1,10 @@
 import { randomBytes } from 'node:crypto'
 import { deflateSync } from 'node:zlib'
 import { VirtualTime } from '@askee/core/testing'
-import { openDatabase } from '@askee/store'
+import { CONSENT_MIGRATIONS, openDatabase } from '@askee/store'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
-  CONSENT_MIGRATIONS,
   createRevocationStore,
   createTokenVerifier,
   inspectToken,

@@ -2,22 +2,13 @@ import type { NodeId } from '@askee/core'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ConsentTerms, diffTerms } from '../src/index.ts'
-import { listRecentWordings, toOldestConsentText } from '../src/life/earlier-text.ts'
-import { digestOfConsentText, renderConsentText, resolveAcceptedTextDigest } from '../src/life/text.ts'
+import { digestOfConsentText, renderConsentText } from '../src/life/text.ts'
 import { buildPermissions, flattenLimits, LIMIT_NAMES } from '../src/terms.ts'
 import { arbitraryTerms, requester, SAMPLE_CONSENT_TERMS } from './support.ts'
 
 const manifest = { requester: requester.id, author: requester.id, name: 'Lab', domain: 'lab.example' }
-/** SHA-256 of the consent text that version 0.1 showed for `TERMS`. */
-const RELEASED = '61875117db4e83ba0a0864cdf925ecb039a3a0a5f290e0ee755dc4acf5faac9b'
-/** SHA-256 of the consent text for `TERMS` before the line about reliability reports was added. */
-const BEFORE_REPORTS = 'b910b728bd2d7b8a096460173a7dea907dd4ca7141da3a66d22b6ddf8ad0b514'
-/** SHA-256 of the consent text for `TERMS` as `toOldestConsentText` phrases it, including the line about reliability reports. */
-const BEFORE_REWORDING = '5defad9912487616467bf5e1cca039d0cdec527a05d58a6ad5ba29f7b8cf2b07'
-/** SHA-256 of the consent text for `TERMS` before it mentioned CPU time and saved tasks. */
-const BEFORE_CHECKPOINTS = '0d1a3c723b3023b610a38e66356a2f415a4958e3342d59ced2a1d3825dd00878'
-/** SHA-256 of the concatenated texts of `variants()`, as `toOldestConsentText` phrases them. */
-const VARIANTS_BEFORE_REWORDING = '6db78e3d366f19c666d6a1fafe40233b0b99fea1f1f72df759039cabb3301680'
+/** SHA-256 of the concatenated texts of `variants()`, as 0.7.0 shows them. */
+const RELEASED = '3388ee5a4fba1166ffed616526b0a912308bf7c1fe4af165bee7a4e3d7343135'
 const ID = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN' as NodeId
 const textOf = (terms: ConsentTerms): string =>
   renderConsentText(manifest, terms, 'contained', 'held', 'unconfirmed')
@@ -157,55 +148,14 @@ describe('the consent text', () => {
     expect(empty).toBe('')
   })
 
-  it('CON-2 can be accepted with the hash of any earlier wording of the same terms', () => {
-    const asker = { requester: ID, author: ID, name: 'Lab "verified"', domain: 'lab.example' }
-    const text = renderConsentText(asker, SAMPLE_CONSENT_TERMS, 'contained', 'held', 'unconfirmed')
-    const hashes = [digestOfConsentText(text), BEFORE_CHECKPOINTS, BEFORE_REWORDING, BEFORE_REPORTS, RELEASED]
-    const agreed = hashes.map((hash) => resolveAcceptedTextDigest(text, hash))
-    expect(agreed).toEqual([
-      digestOfConsentText(text),
-      BEFORE_CHECKPOINTS,
-      BEFORE_CHECKPOINTS,
-      BEFORE_REPORTS,
-      BEFORE_REPORTS,
-    ])
-    const wider = renderConsentText(
-      asker,
-      { ...SAMPLE_CONSENT_TERMS, maxRenewals: 9 },
-      'contained',
-      'held',
-      'unconfirmed',
-    )
-    expect(hashes.filter((hash) => resolveAcceptedTextDigest(wider, hash) !== undefined)).toEqual([])
-  })
-
-  it('CON-2 grants the same for the hash of 0.4.0, except for recovery fragments on disk and for records', () => {
-    const text = textOf(SAMPLE_CONSENT_TERMS)
-    const granted = text.replace(/^Recovery: .* on disk.*\n/m, '').replace(/\n.*records of its jobs.*/, '')
-    const released = digestOfConsentText(granted.replace('(programs and shared', '(shared'))
-    expect(granted).not.toBe(text)
-    expect(resolveAcceptedTextDigest(text, released)).toBe(digestOfConsentText(granted))
-  })
-
-  it('CON-2 CON-3 leaves the number of whole CPUs to the rules, and still accepts the hash of the percentage', () => {
+  it('CON-2 CON-3 leaves the number of whole CPUs to the rules', () => {
     const { permissions } = SAMPLE_CONSENT_TERMS
     const resources = { ...permissions.resources, cpuPercentMax: 100 }
     const text = textOf({ ...SAMPLE_CONSENT_TERMS, permissions: { ...permissions, resources } })
     expect(text).toContain('it may use as many processors as your rules allow, 64 MiB')
-    const half = textOf(SAMPLE_CONSENT_TERMS)
-    const released = digestOfConsentText(
-      half
-        .replace(/\n.*reports on reliability.*/, '')
-        .replace(/\n.*records of its jobs.*/, '')
-        .replace(/^Recovery: .*\n/m, '')
-        .replace('(programs and shared', '(shared')
-        .replaceAll('50 %', '100 %'),
-    )
-    expect(resolveAcceptedTextDigest(text, released)).toBe(digestOfConsentText(listRecentWordings(text)[0]))
-    expect(resolveAcceptedTextDigest(text, digestOfConsentText(half))).toBeUndefined()
   })
 
-  it('CON-2 can be rewritten exactly into its oldest wording, even if the requester’s name imitates lines of the text', () => {
-    expect(digestOfConsentText(variants().map(toOldestConsentText).join(''))).toBe(VARIANTS_BEFORE_REWORDING)
+  it('CON-2 keeps the hashes that scripts pass to --accept-terms', () => {
+    expect(digestOfConsentText(variants().join(''))).toBe(RELEASED)
   })
 })

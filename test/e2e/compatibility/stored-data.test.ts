@@ -2,17 +2,12 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { globSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import {
-  CONSENT_MIGRATIONS,
-  type ConsentClause,
-  createConsentRegistry,
-  createTableAuditSink,
-} from '@askee/consent'
+import { type ConsentClause, createConsentRegistry, createTableAuditSink } from '@askee/consent'
 import { createLogger, systemRandom } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
 import { DAY, MINUTE } from '@askee/core/units'
 import { agentPaths, openSecrets } from '@askee/data-directory'
-import { openDatabase } from '@askee/store'
+import { CONSENT_MIGRATIONS, openDatabase } from '@askee/store'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { raiseSandboxPriority } from '../../../packages/sandbox/test/support/sandbox-priority.ts'
 import { ASKEE_BIN_PATH, type FinishedCommand, waitForCommandExit } from '../../fixtures/askee.ts'
@@ -204,7 +199,7 @@ describe.each(FORMATS)('format %i', (format) => {
   })
 })
 
-it.for(FORMATS.slice(0, chooseCaseCount(1, 8)))(
+it.for(FORMATS.slice(0, chooseCaseCount(1, 9)))(
   'STO-2 format %i opens whole although its upgrade is killed in each migration',
   async (format) => {
     const data = new StoredData(format, MINUTE)

@@ -1,8 +1,10 @@
 import { cpSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { digestWithoutRecovery } from '@askee/consent'
+import { systemRandom } from '@askee/core'
 import { DAY } from '@askee/core/units'
+import { agentPaths, openSecrets } from '@askee/data-directory'
+import { CONSENT_MIGRATIONS, openDatabase } from '@askee/store'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { LOST_RULES, Neighborhood } from '../../../apps/cli/src/simulate/design/lost-computer.ts'
 import { NO_OPERATION } from '../../../apps/cli/src/simulate/design/tasks.ts'
@@ -10,6 +12,15 @@ import type { MemberRecord } from '../../../packages/requester/src/admission/mem
 import type { AdmissionRegistry } from '../../../packages/requester/src/admission/registry.ts'
 
 type Computer = Awaited<ReturnType<Neighborhood['start']>>
+
+/** Leaves a stopped computer's consents as if their texts had allowed nothing but running tasks. */
+async function removeClauses(directory: string): Promise<void> {
+  const paths = agentPaths(directory)
+  const { sealing } = await openSecrets({ provider: 'software' }, paths, systemRandom)
+  const database = openDatabase(paths.consents, CONSENT_MIGRATIONS, sealing)
+  database.exec("UPDATE lives SET state = json_replace(state, '$.given.clauses', json_array())")
+  database.close()
+}
 
 describe('a volunteer who reaches only its project', () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-code-'))
@@ -79,8 +90,8 @@ describe('a volunteer who reaches only its project', () => {
 
   it('PER-8 moves the standing at a consent, which keeps the earlier limits', async () => {
     const [{ id } = { id: '' }] = await fresh.client.consents('all')
-    const { text } = await fresh.client.review(id, {})
-    expect(await fresh.client.agree(id, digestWithoutRecovery(text))).toMatchObject({
+    const { textDigest } = await fresh.client.review(id, {})
+    expect(await fresh.client.agree(id, textDigest)).toMatchObject({
       limits: { ramMbMax: 256 },
     })
     await expect.poll(members).toEqual([fresh.node])
@@ -101,6 +112,10 @@ describe('a volunteer who reaches only its project', () => {
   })
 
   it('PER-8 is held on disk only under terms that say so, until they are revoked', async () => {
+    await computers.stop(['new'])
+    await removeClauses(join(folder, 'new'))
+    fresh = await computers.start('new')
+    await fresh.mesh.dial(project.mesh.addresses()[0] as string)
     await old.mesh.dial(fresh.mesh.addresses()[0] as string)
     expect((await old.client.recoveryCode()).holders).toEqual([project.node])
     await fresh.client.withdrawLastingFragment()

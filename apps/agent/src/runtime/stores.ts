@@ -1,6 +1,5 @@
 import { type AuditLog, createAuditLog } from '@askee/audit'
 import {
-  CONSENT_MIGRATIONS,
   type ConsentInventory,
   type ConsentRegistry,
   createConsentInventory,
@@ -11,6 +10,7 @@ import {
 import { type BlockStore, errorText } from '@askee/core'
 import {
   AUDIT_MIGRATIONS,
+  CONSENT_MIGRATIONS,
   closeWhenSynced,
   createBlockStore,
   createVault,

@@ -2,7 +2,6 @@ import { createNodeKeyService } from '@askee/agent/keys'
 import { AGENT_VERSION } from '@askee/agent/version'
 import { createCampaignTopicRules, createWorker, type Worker, type WorkerComponents } from '@askee/compute'
 import {
-  CONSENT_MIGRATIONS,
   createConsentInventory,
   createConsentRegistry,
   createConsentTopicRules,
@@ -24,6 +23,7 @@ import { createInvitationService } from '@askee/discovery'
 import { createKeyTopicRules } from '@askee/keys'
 import { createLibp2pMesh } from '@askee/network'
 import { Contributions, contributionsSchema, ProjectFollower, ProjectReader } from '@askee/projects'
+import { CONSENT_MIGRATIONS } from '@askee/store'
 import { mountDatabases, openDatabase } from '@askee/store/browser'
 import { useInstrumentationWorker } from '@askee/wasm/browser'
 import { getAsset, startWorker } from '../assets.ts'

@@ -2,7 +2,6 @@ import { errorText, getOrInsert, type Logger, type NodeId, type Timestamp } from
 import { consentError } from '../errors.ts'
 import type { SignedConsent } from '../token/grant.ts'
 import { verifyTokenChain } from '../token/verify.ts'
-import { clausesOf } from './clauses.ts'
 import type { ConsentHistory } from './history.ts'
 import type { ConsentClause } from './lines.ts'
 import { allowsWork } from './machine.ts'
@@ -118,9 +117,8 @@ export function getTokenIds(state: ConsentState): readonly string[] {
 }
 
 /** Returns what the accepted text allows. Nothing is allowed before the grant. */
-export function getClauses({ state, manifest }: Consent): readonly ConsentClause[] {
-  const given = getGrantedTerms(state)
-  return given === null ? [] : clausesOf(given, manifest)
+export function getClauses({ state }: Consent): readonly ConsentClause[] {
+  return getGrantedTerms(state)?.clauses ?? []
 }
 
 /** Whether the consent allows work now. */

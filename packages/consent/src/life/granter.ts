@@ -9,14 +9,14 @@ import {
 } from '../intersect.ts'
 import type { ConsentTerms } from '../terms.ts'
 import { grantConsent, renewConsent } from '../token/grant.ts'
-import { mapClausesByDigest } from './clauses.ts'
 import { type Consent, getGrantedTerms, getTokenIds, toConsentEntry } from './consents.ts'
 import type { EffectRunner, RegistryContext } from './effect-runner.ts'
+import { listClauses } from './lines.ts'
 import { allowsWork, INITIAL_CONSENT_STATE, isGrantedOrSuspended, transitionConsent } from './machine.ts'
 import { signConsentManifest, verifyConsentManifest } from './manifest.ts'
 import type { ConsentEntry, ConsentRegistry } from './registry.ts'
 import type { ConsentAction } from './state.ts'
-import { digestOfConsentText, renderConsentText, resolveAcceptedTextDigest } from './text.ts'
+import { digestOfConsentText, renderConsentText } from './text.ts'
 
 /** Maximum number of unanswered invitations. Beyond it the oldest is evicted. */
 const MAX_OPEN = 64
@@ -35,8 +35,6 @@ type Granter = Pick<
 /** Creates the part of the registry that opens invitations, and reviews, grants and renews consents. */
 export function createGranter(context: RegistryContext, { act }: EffectRunner): Granter {
   const { clock, random, volunteer, subject, statusUri, consents, history, status, epoch } = context
-  /** The consent text last shown for each invitation, so that `grant` can also accept the hash of that text's older wording. */
-  const shownTexts = new WeakMap<Consent, string>()
   const newId = (): string => toHex(random.bytes(16))
   const openInvitations = (): Consent[] =>
     consents.all().filter(({ state }) => state.phase === 'invited' || state.phase === 'reviewed')
@@ -148,9 +146,8 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
       )
       const text = renderConsentText(manifest, terms, containment, processor, domain, intermediaries)
       const textDigest = digestOfConsentText(text)
-      const clauses = mapClausesByDigest({ manifest, terms, containment, processor, domain, intermediaries })
+      const clauses = listClauses({ manifest, terms, containment, processor, domain, intermediaries })
       act(consent, { type: 'Review', now: clock.now(), shown: { terms, textDigest, clauses } })
-      shownTexts.set(consent, text)
       const live = consents
         .ofRequester(manifest.requester)
         .find(({ state }) => allowsWork(state, clock.now()))
@@ -158,11 +155,7 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
       return { id: consent.id, text, textDigest, terms, differences }
     },
 
-    grant(id, accepted) {
-      const consent = consents.find(id)
-      const text = shownTexts.get(consent)
-      return grant(consent, (text && resolveAcceptedTextDigest(text, accepted)) ?? accepted)
-    },
+    grant: (id, textDigest) => grant(consents.find(id), textDigest),
 
     reinstate(id, choices = {}) {
       // After a long absence the clock is in doubt, but the user's request confirms the expiry.

@@ -2,10 +2,9 @@
 import { replaceInvisible } from '@askee/core/text'
 import { HOUR } from '@askee/core/units'
 import { type ConsentTerms, type DataCategory, flattenLimits, type TaskKind } from '../terms.ts'
-import { WORDING, type Wording } from './earlier-text.ts'
 import type { ConsentManifest } from './manifest.ts'
 
-/** A behavior that needs its own line in the text. A consent whose wording lacks the line does not allow it. */
+/** A behavior that needs its own line in the text. A consent whose text lacked the line does not allow it. */
 export type ConsentClause =
   /** The requester publishes how reliably this node works. */
   | 'reliability-reports'
@@ -90,15 +89,12 @@ export interface TextSubject {
 interface Line {
   /** The text, or a function that returns it, or false if the line does not apply. */
   readonly text: string | ((subject: TextSubject) => string | false)
-  /** The behaviors that the line allows, each with the first wording that named it. */
-  readonly allows?: Readonly<Partial<Record<ConsentClause, Wording>>>
+  readonly allows?: readonly ConsentClause[]
 }
-
-export const CONDUCT_LINE = 'The requester may tell others how reliably this computer works.'
 
 /**
  * The text is rendered from this table, and `listClauses` derives from it what a consent allows. The other lines state limits and
- * promises that hold in every wording; their comments name the code that keeps them.
+ * promises that hold for every consent; their comments name the code that keeps them.
  */
 const LINES: readonly Line[] = [
   { text: summarizeRequest },
@@ -107,7 +103,10 @@ const LINES: readonly Line[] = [
     text: ({ containment }) =>
       `${FILES_WORDS[containment]} Others learn your internet address. You can end it at any time.`,
   },
-  { text: CONDUCT_LINE, allows: { 'reliability-reports': WORDING.reports } },
+  {
+    text: 'The requester may tell others how reliably this computer works.',
+    allows: ['reliability-reports'],
+  },
   { text: '' },
   // The token's audience, purposes and kinds: `assertConsentCoversWork`.
   { text: ({ manifest }) => `Who asks:       node ${manifest.requester}` },
@@ -162,7 +161,7 @@ const LINES: readonly Line[] = [
     text: ({ containment }) =>
       containment !== 'browser' &&
       "Recovery:       this computer keeps up to 1 MiB of volunteers' encrypted fragments on disk and 4 MiB in memory, and passes them on; the requester keeps yours, unless it turns that off",
-    allows: { 'recovery-fragments': WORDING.recovery },
+    allows: ['recovery-fragments'],
   },
   {
     text: ({ terms }) =>
@@ -170,7 +169,7 @@ const LINES: readonly Line[] = [
   },
   {
     text: '                (programs and shared files may also travel to and from its other volunteers, within this limit)',
-    allows: { 'shared-data': WORDING.savedTasks, program: WORDING.recovery },
+    allows: ['shared-data', 'program'],
   },
   {
     text: '                (the upkeep of the mesh is not counted: connections, keys, news and records of others)',
@@ -184,18 +183,18 @@ const LINES: readonly Line[] = [
   },
   {
     text: 'What leaves:    results and saved states of the tasks, how much work they took, and this consent. No files of yours.',
-    allows: { 'saved-states': WORDING.savedTasks },
+    allows: ['saved-states'],
   },
   { text: 'Others learn:   the IP address of this machine, and that it takes part.' },
   {
     text: '                (reports on reliability are public: counts of tasks, and for up to four weeks a wrong result and its proof)',
-    allows: { 'zone-notices': WORDING.notices },
+    allows: ['zone-notices'],
   },
   {
     text: ({ containment }) =>
       containment !== 'browser' &&
       "                (records of its jobs, including earlier ones, may list this computer's id and signed results; a published record cannot be recalled)",
-    allows: { 'job-records': WORDING.records },
+    allows: ['job-records'],
   },
   // The invitation store contacts these two only while the consent lasts.
   {
@@ -227,14 +226,9 @@ export function renderLines(subject: TextSubject): string {
     .join('\n')
 }
 
-/**
- * Returns what a text of this wording allows.
- * @param subject if given, the lines that its text omits allow nothing
- */
-export function listClauses(wording: Wording, subject?: TextSubject): ConsentClause[] {
-  return LINES.filter((line) => line.allows && (subject === undefined || renderLine(line, subject) !== false))
-    .flatMap(({ allows = {} }) => Object.entries(allows))
-    .flatMap(([clause, since]) => (since <= wording ? (clause as ConsentClause) : []))
+/** Returns what the subject's text allows. */
+export function listClauses(subject: TextSubject): ConsentClause[] {
+  return LINES.filter((line) => renderLine(line, subject) !== false).flatMap(({ allows = [] }) => allows)
 }
 
 function summarizeRequest({ manifest, terms, domain: confirmation }: TextSubject): string {

@@ -100,17 +100,14 @@ function grant(state: ConsentState, action: Of<'Grant'>): ConsentStep {
   if (state.phase !== 'reviewed') return wrongPhase(state, action)
   const { asked, shown } = state
   const { now, textDigest, token, expires } = action
-  const older = shown.clauses
-    ? Object.keys(shown.clauses)
-    : [shown.untold, shown.withoutNotices, shown.withoutRecovery]
-  if (textDigest !== shown.textDigest && !older.includes(textDigest)) {
+  if (textDigest !== shown.textDigest) {
     const text = `the text that was shown (${textDigest}) is not the one for these terms (${shown.textDigest})`
     return reject(state, 'consent/text', text)
   }
   if (now >= asked.until) return reject(state, 'consent/expired', 'the invitation has ended')
   if (outlasts(action, shown.terms))
     return reject(state, 'consent/limits', 'it would last longer than was agreed')
-  const given = { ...shown, textDigest, manifest: asked.manifest, tokens: [token], expires }
+  const given = { ...shown, manifest: asked.manifest, tokens: [token], expires }
   return done({ phase: 'granted', given }, 'granted', ...OPEN_AS_VALID)
 }
 

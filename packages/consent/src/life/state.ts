@@ -16,14 +16,8 @@ export interface RequestedTerms {
 export interface ReviewedTerms {
   readonly terms: ConsentTerms
   readonly textDigest: string
-  /** What each digest that can be granted allows. Absent if 0.5.0 or earlier stored these terms, with the fields below. */
-  readonly clauses?: Readonly<Record<string, readonly ConsentClause[]>>
-  /** The digest of the same text without the line on reliability reports. The first release did not store it. */
-  readonly untold?: string
-  /** The digest of the same text without the line on zone notices, since 0.3.0. */
-  readonly withoutNotices?: string
-  /** The digest of the same text without the line on recovery fragments, since 0.5.0. */
-  readonly withoutRecovery?: string
+  /** What that text allows beyond running tasks. */
+  readonly clauses: readonly ConsentClause[]
 }
 
 export interface GrantedTerms extends ReviewedTerms {

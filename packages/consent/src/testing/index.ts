@@ -1,8 +1,7 @@
 /** Test helpers for other packages: an in-memory registry, and grants without user interaction. */
 import { type Clock, type NodeId, type Random, silentLogger, systemClock, systemRandom } from '@askee/core'
 import { createIdentity, type Identity } from '@askee/keys'
-import { type Database, openDatabase } from '@askee/store'
-import { CONSENT_MIGRATIONS } from '../life/migrations.ts'
+import { CONSENT_MIGRATIONS, type Database, openDatabase } from '@askee/store'
 import type { ConsentEntry, ConsentRegistry } from '../life/registry.ts'
 import { createTableAuditSink } from '../life/table-audit-sink.ts'
 import { createConsentRegistry } from '../life/volunteer-registry.ts'

@@ -1,7 +1,7 @@
 import { existsSync, rmSync, statSync } from 'node:fs'
 import { basename } from 'node:path'
 import { createAuditLog, createLogHealthTracker, openLogStartStore } from '@askee/audit'
-import { CONSENT_MIGRATIONS, createConsentRegistry } from '@askee/consent'
+import { createConsentRegistry } from '@askee/consent'
 import {
   AskeeError,
   type AuditSink,
@@ -24,6 +24,7 @@ import {
 import { revokeKeysAfterRestore } from '@askee/keys'
 import {
   AUDIT_MIGRATIONS,
+  CONSENT_MIGRATIONS,
   checkDatabase,
   createVault,
   type DatabaseEncryptionOptions,

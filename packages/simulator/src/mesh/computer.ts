@@ -1,6 +1,5 @@
 import { createCampaignTopicRules } from '@askee/compute'
 import {
-  CONSENT_MIGRATIONS,
   type ConsentRegistry,
   createConsentRegistry,
   createConsentTopicRules,
@@ -28,6 +27,7 @@ import { MINUTE } from '@askee/core/units'
 import { createIdentity, type Identity } from '@askee/keys'
 import type { BlockServerInit } from '@askee/network'
 import type { Database } from '@askee/store'
+import { CONSENT_MIGRATIONS } from '@askee/store'
 import type { SeededRandom } from '../shared/random.ts'
 import { SimulatedDisk } from './disk.ts'
 import type { Link, SimulatedNetwork } from './network.ts'

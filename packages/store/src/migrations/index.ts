@@ -4,6 +4,7 @@
  */
 
 export { AUDIT_MIGRATIONS } from './audit.ts'
+export { CONSENT_MIGRATIONS } from './consents.ts'
 export { JOURNAL_MIGRATIONS } from './journal.ts'
 export { LEDGER_MIGRATIONS } from './ledger.ts'
 export { migrateDatabase } from './migrate.ts'

@@ -4,9 +4,6 @@ import {
   type ConsentEntry,
   type ConsentRegistry,
   digestOfConsentText,
-  digestWithoutRecords,
-  digestWithoutRecovery,
-  resolveAcceptedTextDigest,
   verifyConsentManifest,
 } from '@askee/consent'
 import { flattenLimits } from '@askee/consent/terms'
@@ -125,21 +122,18 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
     )
   }
 
-  /** Returns the digest to grant if the invitation yields the text that the user agreed to before, or an equivalent wording. */
+  /** Returns the digest to grant if the invitation yields the text that the user agreed to before. */
   const matchAgreedText = (entry: ConsentEntry, invitation: string): string | undefined => {
     const { lifetime, maxRenewals, ...limits } = toChoices(entry)
     for (const wasConfirmed of [true, false]) {
       const { text } = review(invitation, { ...limits, lifetime, maxRenewals }, wasConfirmed)
-      const agreed = resolveAcceptedTextDigest(text, entry.claims?.textDigest ?? '')
-      const digestOf = [digestOfConsentText, digestWithoutRecords, digestWithoutRecovery].find(
-        (digest) => digest(text) === agreed,
-      )
-      if (digestOf === undefined) continue
+      const agreed = digestOfConsentText(text)
+      if (agreed !== entry.claims?.textDigest) continue
       if (!isTrialConsent(entry)) return agreed
       // The user saw the full duration and the renewals on the screen that started the trial.
       const shown = entry.manifest.terms
       const full = { ...limits, lifetime: shown.lifetime, maxRenewals: shown.maxRenewals }
-      return digestOf(review(invitation, full, wasConfirmed).text)
+      return digestOfConsentText(review(invitation, full, wasConfirmed).text)
     }
     return undefined
   }

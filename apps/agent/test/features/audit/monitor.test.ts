@@ -2,13 +2,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createAuditLog, signCheckpoint, verifyForkEvidence } from '@askee/audit'
-import { CONSENT_MIGRATIONS, type WorkRequest } from '@askee/consent'
+import type { WorkRequest } from '@askee/consent'
 import { grantForTest, testRegistry } from '@askee/consent/testing'
 import { encode, silentLogger, startAll, systemRandom } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import {
   AUDIT_MIGRATIONS,
+  CONSENT_MIGRATIONS,
   closeWhenSynced,
   createVault,
   openDatabase,

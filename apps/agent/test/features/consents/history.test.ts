@@ -2,12 +2,18 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createAuditLog, leafHash, verifyInclusion } from '@askee/audit'
-import { CONSENT_MIGRATIONS, createConsentRegistry } from '@askee/consent'
+import { createConsentRegistry } from '@askee/consent'
 import { grantForTest, TEST_TERMS } from '@askee/consent/testing'
 import { silentLogger, systemClock, systemRandom, systemTimers, toHex } from '@askee/core'
 import { agentPaths, openSecrets } from '@askee/data-directory'
 import { createIdentity } from '@askee/keys'
-import { AUDIT_MIGRATIONS, closeWhenSynced, createVault, openDatabase } from '@askee/store'
+import {
+  AUDIT_MIGRATIONS,
+  CONSENT_MIGRATIONS,
+  closeWhenSynced,
+  createVault,
+  openDatabase,
+} from '@askee/store'
 import { afterAll, describe, expect, it } from 'vitest'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-history-'))

@@ -105,35 +105,6 @@ describe('the terms of consents and invitations', () => {
     expect(consent).toMatchObject({ kinds: ['ml-training'], data: ['task'] })
   })
 
-  it('CON-2 a volunteer can accept an invitation with the hash that 0.4.0 showed', async () => {
-    const id = await open()
-    const { text } = await volunteer.review(id, {})
-    const granted = text.replace(/^Recovery: .*\n/m, '').replace(/\n.*records of its jobs.*/, '')
-    const textDigest = digestOfConsentText(granted)
-    const released = digestOfConsentText(granted.replace('(programs and shared', '(shared'))
-    expect(await volunteer.agree(id, released)).toMatchObject({ live: true, textDigest })
-  })
-
-  it('CON-2 a volunteer can accept an invitation with the hash of an earlier Askee version’s wording of the consent text', async () => {
-    const id = await open()
-    const { text } = await volunteer.review(id, {})
-    const withoutNotices = text
-      .replace(/^Recovery: .*\n/m, '')
-      .replace(/\n.*records of its jobs.*/, '')
-      .replace(/\n.*reports on reliability.*/, '')
-      .replace('(programs and shared', '(shared')
-    const previous = withoutNotices
-      .replace('as many processors as your rules allow', 'up to 100 % of the processor')
-      .replace(/ of processor time (and .*)\n.*\n.*/, ' $1')
-      .replace(', saved tasks', '')
-      .replace(/\n +\(shared files .*/, '')
-      .replace(' and saved states', '')
-    expect(await volunteer.agree(id, digestOfConsentText(previous))).toMatchObject({
-      live: true,
-      textDigest: digestOfConsentText(previous),
-    })
-  })
-
   it('DIS-2 the domain in a manifest is converted to lower case', async () => {
     const offer = { ...ASK, ...LIMITS, lifetimeMs: HOUR, validForMs: HOUR, domain: 'Lab.Example.ORG' }
     expect(verifyConsentManifest(await requester.signManifest(offer)).manifest.domain).toBe('lab.example.org')

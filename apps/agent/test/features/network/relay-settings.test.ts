@@ -1,6 +1,4 @@
-import { digestOfConsentText, digestWithoutRecovery, resolveAcceptedTextDigest } from '@askee/consent'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { toFifthConsentText } from '../../../../../packages/consent/src/life/earlier-text.ts'
 import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../../../../../test/fixtures/mesh.ts'
 
 const STUN = '127.0.0.1:3478'
@@ -44,16 +42,10 @@ it('NET-9 does not use the STUN server of an invitation that waits in the inbox'
   expect(await stunServers()).toEqual([])
 })
 
-it('NET-9 a hash of release 0.4.0 accepts terms that name a relay, but no STUN server', async () => {
+it('NET-9 the terms name the relay of an invitation', async () => {
   const [bare = ''] = (await invite()).link.split('?')
-  const released = digestOfConsentText(toFifthConsentText((await review(bare)).text))
   const peer = `peer=/ip4/127.0.0.1/tcp/1/p2p/${volunteer.node}/p2p-circuit/p2p/${researcher.node}`
-  const relayed = await review(`${bare}?${peer}`)
-  expect(relayed.text).toContain('Relay:          127.0.0.1 (')
-  expect(resolveAcceptedTextDigest(relayed.text, released)).toBe(digestWithoutRecovery(relayed.text))
-  expect(
-    resolveAcceptedTextDigest((await review(`${bare}?stun=${STUN}&${peer}`)).text, released),
-  ).toBeUndefined()
+  expect((await review(`${bare}?${peer}`)).text).toContain('Relay:          127.0.0.1 (')
 })
 
 it('NET-9 stores valid relay settings across a restart', async () => {

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createAuditLog } from '@askee/audit'
 import {
-  CONSENT_MIGRATIONS,
   type ConsentRegistry,
   createRevocationStore,
   createTokenVerifier,
@@ -13,7 +12,13 @@ import { grantForTest, testRegistry } from '@askee/consent/testing'
 import { errorCode, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { type AgentPaths, agentPaths, openSecrets } from '@askee/data-directory'
 import { createIdentity } from '@askee/keys'
-import { AUDIT_MIGRATIONS, closeWhenSynced, createVault, openDatabase } from '@askee/store'
+import {
+  AUDIT_MIGRATIONS,
+  CONSENT_MIGRATIONS,
+  closeWhenSynced,
+  createVault,
+  openDatabase,
+} from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import {
   acceptRestoredData,

@@ -53,13 +53,11 @@ function describeProcessors({ total, away, here }: NonNullable<ConsentPreviewVie
 
 /**
  * Prints the consent text and asks the user to agree, by typing yes or by passing the text's hash in `--accept-terms`.
- * `--accept-terms` may also hold the hash of an earlier Askee version's wording of the text. The user then agrees only to what
- * that earlier wording said.
  * @returns the hash of the accepted text, computed locally from what was printed
  * @throws AskeeError `cli/consent-required`
  */
 export async function askForAgreement(question: ConsentPrompt, accepted?: string): Promise<string> {
-  const { resolveAcceptedTextDigest, digestOfConsentText } = await import('@askee/consent')
+  const { digestOfConsentText } = await import('@askee/consent')
   const { text, notes, differences, replaces = [], declined } = question
   const hash = digestOfConsentText(text)
   printNote(`${text}\n`)
@@ -80,8 +78,7 @@ export async function askForAgreement(question: ConsentPrompt, accepted?: string
   }
   printNote('')
   if (accepted !== undefined) {
-    const agreed = resolveAcceptedTextDigest(text, accepted)
-    if (agreed !== undefined) return agreed
+    if (accepted === hash) return hash
     throw consentRequiredError(`--accept-terms names other terms: expected ${hash}, received ${accepted}`)
   }
   const noTerminal = consentRequiredError(

@@ -1,6 +1,7 @@
-import type { Migration } from '@askee/store'
+import { storeClauses } from './consent-clauses.ts'
+import type { Migration } from './migrate.ts'
 
-/** The database schema of this package. Pass it to `openDatabase`. */
+/** A volunteer's consents with their history, and the revocations of others. */
 export const CONSENT_MIGRATIONS: readonly Migration[] = [
   { version: 1, sql: 'CREATE TABLE consents (id TEXT PRIMARY KEY, token TEXT NOT NULL) STRICT' },
   {
@@ -92,4 +93,5 @@ export const CONSENT_MIGRATIONS: readonly Migration[] = [
       CREATE TABLE put_back (one INTEGER PRIMARY KEY CHECK (one = 1)) STRICT;
     `,
   },
+  { version: 5, sql: '', convert: storeClauses },
 ]
