@@ -1,15 +1,13 @@
 import type { Random } from '@askee/core'
 import { identityFromSeed, type KeyStore } from '@askee/keys'
 import { openDatabase } from '@askee/store/browser'
+import { KEY_MIGRATIONS } from './migrations.ts'
 
 const SEED_BYTES = 32
-const MIGRATIONS = [
-  { version: 1, sql: 'CREATE TABLE secrets (name TEXT PRIMARY KEY, bytes BLOB NOT NULL) STRICT' },
-]
 
 /** A page has no device key, so only the browser's separation of websites protects these secrets. */
 export function openBrowserKeyStore(random: Random): KeyStore {
-  const database = openDatabase('keys', MIGRATIONS)
+  const database = openDatabase('keys', KEY_MIGRATIONS)
   database.exec('PRAGMA secure_delete = ON; PRAGMA synchronous = FULL')
   const read = async (name: string): Promise<Uint8Array | undefined> =>
     database.prepare('SELECT bytes FROM secrets WHERE name = ?').pluck().get(name) as Uint8Array | undefined

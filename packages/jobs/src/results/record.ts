@@ -1,16 +1,15 @@
-import { appendFileSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, readSync } from 'node:fs'
+import { appendFileSync, closeSync, mkdirSync, openSync, readSync } from 'node:fs'
 import { dirname, join, sep } from 'node:path'
 import { fileErrorReason, orUndefined, syncFiles } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { z } from 'zod'
 import { usageError } from '../errors.ts'
 import { tryStat } from '../inputs/files.ts'
+import { readEarlierEntries } from './migrations.ts'
 import { existingResultPaths } from './outputs.ts'
 
 /** The run record's file: one JSON entry a line. Each result's last entry counts. Several commands may append at once. */
 const LOG = '.askee-run.jsonl'
-/** The file in which earlier versions kept the run record, as one JSON object. It is read before `LOG`, and is never changed. */
-const LEGACY_FILE = '.askee-run.json'
 
 const pathsSchema = z.array(z.string()).optional()
 const entrySchema = z.object({
@@ -101,9 +100,7 @@ export class RunRecord {
     if (directory === undefined) return
     this.#log = join(directory, LOG)
     if (access === 'write') createLog(directory)
-    const legacy = join(directory, LEGACY_FILE)
-    if (existsSync(legacy))
-      for (const pair of Object.entries(parseJson(readFileSync(legacy, 'utf8')) ?? {})) this.#load(pair)
+    for (const pair of readEarlierEntries(directory)) this.#load(pair)
     if (access === 'write') this.refresh()
   }
 
