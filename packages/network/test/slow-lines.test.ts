@@ -19,7 +19,6 @@ import {
   decodePieceResponse,
   encodePieceRequest,
   encodePieceResponse,
-  PIECE_PROTOCOL,
 } from '../src/blocks/piece-protocol.ts'
 import { BlockServer } from '../src/blocks/serving.ts'
 

@@ -107,7 +107,14 @@ function readHistory(database: Database, campaign: string) {
     if (event.type === 'offered') {
       const { type: _, replaces: __, now, node: id, engine = null, ...offer } = event
       const [slots, queue] = [Math.min(offer.slots, 64), Math.min(offer.queue, 256)]
-      const load = { slots, queue, inFlight: 0, window: Math.min(slots, queue), strikes: 0, backoffUntil: 0 }
+      const load = {
+        slots,
+        queue,
+        inFlight: 0,
+        window: Math.min(slots + 1, queue),
+        strikes: 0,
+        backoffUntil: 0,
+      }
       history.nodes[id] = { ...{ id, ...offer, ...load }, engine, present: true, accused: false }
       history.poolChangedAt = now
     } else if (event.type === 'departed') Object.assign(history.nodes[event.node] ?? {}, { present: false })
