@@ -27,18 +27,18 @@ jobs:
       matrix:
         include:
           # Programs that are linked on Debian 12 also run on older systems than the runner's.
-          - { name: linux, os: ubuntu-24.04, container: 'rust:1.95.0-bookworm', files: dist/*.deb }
-          - { name: package, os: ubuntu-24.04, container: 'rust:1.95.0-bookworm', files: dist/askee-*.tgz }
+          - { name: linux, os: ubuntu-24.04, container: 'rust:1.100.1-bookworm', files: dist/*.deb }
+          - { name: package, os: ubuntu-24.04, container: 'rust:1.100.1-bookworm', files: dist/askee-*.tgz }
           - { name: windows, os: windows-2025, files: dist/*-setup.exe }
           - { name: macos, os: macos-15, files: dist/*.dmg }
     runs-on: ${{ matrix.os }}
     container: ${{ matrix.container }}
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           package-manager-cache: false
@@ -51,14 +51,14 @@ jobs:
       - if: matrix.name == 'package'
         run: npm run build:native && npm run pack
       - if: matrix.name == 'linux'
-        run: npm run installer -- linux
+        run: npm run installer -- linux --release
       - if: matrix.name == 'windows'
-        run: node scripts/start.js scripts/installer/with-keys.ts windows
+        run: node scripts/installer/with-keys.ts windows --release
         env:
           SIGNING_CERTIFICATE: ${{ secrets.WINDOWS_CERTIFICATE }}
           SIGNING_PASSWORD: ${{ secrets.WINDOWS_PASSWORD }}
       - if: matrix.name == 'macos'
-        run: node scripts/start.js scripts/installer/with-keys.ts macos
+        run: node scripts/installer/with-keys.ts macos --release
         env:
           SIGNING_CERTIFICATE: ${{ secrets.MACOS_CERTIFICATE }}
           SIGNING_PASSWORD: ${{ secrets.MACOS_PASSWORD }}
@@ -66,7 +66,7 @@ jobs:
           NOTARY_KEY_ID: ${{ secrets.NOTARY_KEY_ID }}
           NOTARY_ISSUER: ${{ secrets.NOTARY_ISSUER }}
 
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         with:
           name: askee-${{ matrix.name }}
           path: ${{ matrix.files }}
@@ -87,14 +87,14 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           package-manager-cache: false
-      - uses: actions/download-artifact@v6
+      - uses: actions/download-artifact@v8
         with:
           name: askee-${{ matrix.name }}
           path: dist
@@ -121,7 +121,7 @@ jobs:
         run: node scripts/installer/check.ts remove
         timeout-minutes: 10
 
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:
           name: self-test-${{ matrix.name }}

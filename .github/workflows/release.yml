@@ -25,21 +25,21 @@ jobs:
     env:
       ASKEE_NATIVE: skip
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           package-manager-cache: false
       - run: npm ci
-      - uses: actions/download-artifact@v6
+      - uses: actions/download-artifact@v8
         with:
           pattern: askee-*
           merge-multiple: true
           path: out/files
-      - run: node scripts/start.js scripts/installer/assemble-release.ts out/files --tag "$GITHUB_REF_NAME" > out/notes.md
-      - uses: actions/upload-artifact@v5
+      - run: node scripts/installer/assemble-release.ts out/files --tag "$GITHUB_REF_NAME" > out/notes.md
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: out
@@ -54,7 +54,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v6
+      - uses: actions/download-artifact@v8
         with:
           name: release
       - run: gh release create "$GITHUB_REF_NAME" files/* --verify-tag --notes-file notes.md --draft="$IS_DRAFT"

@@ -1,6 +1,6 @@
 ; The Windows installer. It installs for the current user only, so it needs no administrator.
-; scripts/installer/windows.ts defines APP, OUT, VERSION, NUMERIC_VERSION, APP_ID, NODE, SCRIPT and optionally ELECTRON,
-; COMMAND, COMPRESS, SIGN_NODE and SIGN_SCRIPT.
+; scripts/installer/windows.ts defines APP, OUT, VERSION, NUMERIC_VERSION, APP_ID, TOAST_ACTIVATOR_CLSID, NODE, SCRIPT
+; and optionally ELECTRON, COMMAND, COMPRESS, SIGN_NODE and SIGN_SCRIPT.
 
 ; Only some distributions of NSIS have the 64-bit stub. The 32-bit one works on every Windows, but not in a 64-bit Wine.
 !if /FileExists "${NSISDIR}/Stubs/lzma-amd64-unicode"
@@ -127,6 +127,11 @@ Function SetShortcutId
     System::Call '*${SYSSTRUCT_PROPERTYKEY}(${PKEY_AppUserModel_ID})p.r4'
     System::Call '*${SYSSTRUCT_PROPVARIANT}(${VT_LPWSTR},,p r3)p.r5'
     ${IPropertyStore::SetValue} $2 '($4,$5)'
+    ; Electron rewrites a shortcut that lacks this class.
+    System::Call '*(&g16 "${TOAST_ACTIVATOR_CLSID}")p.r3'
+    System::Call '*${SYSSTRUCT_PROPERTYKEY}(${PKEY_AppUserModel_ToastActivatorCLSID})p.r4'
+    System::Call '*${SYSSTRUCT_PROPVARIANT}(${VT_CLSID},,p r3)p.r5'
+    ${IPropertyStore::SetValue} $2 '($4,$5)'
     ${IPropertyStore::Commit} $2 ""
     ${IPersistFile::Save} $1 '("${SHORTCUT}",1)'
   ${EndIf}
@@ -230,4 +235,7 @@ Section Uninstall
   DeleteRegValue HKCU "${CURRENT_VERSION}\Run" "${APP_ID}"
   DeleteRegKey HKCU "${SCHEME_KEY}"
   DeleteRegKey HKCU "${UNINSTALL_KEY}"
+  ; Electron has registered this class in the 64-bit view.
+  SetRegView 64
+  DeleteRegKey HKCU "Software\Classes\CLSID\${TOAST_ACTIVATOR_CLSID}"
 SectionEnd

@@ -8,16 +8,15 @@ import { NOTICES_FOLDER, writeSandboxNotices } from '../notices.ts'
 import { runNpm } from '../npm.ts'
 import { findPlatformMismatch } from '../program-format.ts'
 import { ROOT } from './build.ts'
-import { collectNativePrograms } from './native.ts'
 
 /**
  * Installs the package `askee` for the target in `folder/node_modules/askee`, with its Node, native libraries and warden. npm
  * verifies every download against the digests of the lock file.
+ * @param programs the paths of the native programs, by file name
  */
-export function stageAgent(folder: string, target: BuildTarget): void {
+export function stageAgent(folder: string, target: BuildTarget, programs: ReadonlyMap<string, string>): void {
   const { platform, arch } = target
   const system = `${platform}-${arch}`
-  const programs = collectNativePrograms(target)
   const askee = join(folder, 'node_modules/askee')
   const tarball = join(folder, 'askee.tgz')
   mkdirSync(askee, { recursive: true })

@@ -2,6 +2,7 @@
  * `npm run installer -- windows|macos|linux`: builds that system's installer in `dist` and prints its path.
  * - `--arch x64|arm64`: the target CPU. When building for this machine's operating system, the default is this machine's CPU.
  *   Otherwise it is arm64 for macOS and x64 for Windows.
+ * - `--release`: fails if the native sandbox is missing, instead of warning.
  * - `--uncompressed`: skips compression to build faster, for tests.
  *
  * installers/README.md lists the tools that each system needs.
@@ -14,6 +15,7 @@ import { stageAgent } from './agent.ts'
 import { DIST_DIRECTORY, type InstallerBuilder } from './build.ts'
 import { linuxBuilder } from './linux.ts'
 import { macosBuilder } from './macos.ts'
+import { collectNativePrograms } from './native.ts'
 import { windowsBuilder } from './windows.ts'
 
 const SYSTEMS = new Map<string, InstallerBuilder>(
@@ -30,7 +32,11 @@ try {
 async function main(): Promise<void> {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: { arch: { type: 'string' }, uncompressed: { type: 'boolean', default: false } },
+    options: {
+      arch: { type: 'string' },
+      release: { type: 'boolean', default: false },
+      uncompressed: { type: 'boolean', default: false },
+    },
   })
   const system = SYSTEMS.get(positionals.join(' '))
   if (system === undefined) throw new Error('name one system: npm run installer -- windows|macos|linux')
@@ -42,12 +48,13 @@ async function main(): Promise<void> {
   system.checkTools()
 
   const target = { platform, arch }
+  const programs = collectNativePrograms(target, values.release)
   const electron = await getElectronBuild(target)
   mkdirSync(DIST_DIRECTORY, { recursive: true })
   const stage = mkdtempSync(join(DIST_DIRECTORY, 'installer-'))
   try {
     const agent = join(stage, 'agent')
-    stageAgent(agent, target)
+    stageAgent(agent, target, programs)
     const files = await system.pack({ target, stage, agent, electron, compress: !values.uncompressed })
     process.stdout.write(`${files.join('\n')}\n`)
   } finally {

@@ -10,31 +10,33 @@ const WINDOWS_TRIPLE = 'x86_64-pc-windows-gnu'
 /**
  * Returns the target's native programs by file name: those in `ASKEE_NATIVE_DIR`, or else a fresh build. Prints a warning if
  * the warden or the runner is missing; tasks then run on the portable executor, in Node's own engine.
+ * @throws instead of that warning, for a release
  */
-export function collectNativePrograms(target: BuildTarget): ReadonlyMap<string, string> {
-  const folder = process.env.ASKEE_NATIVE_DIR || build(target)
+export function collectNativePrograms(target: BuildTarget, isRelease: boolean): ReadonlyMap<string, string> {
+  const folder = process.env.ASKEE_NATIVE_DIR || build(target, isRelease)
   const suffix = target.platform === 'win32' ? '.exe' : ''
   const programs = new Map<string, string>()
   const seal = target.platform === 'linux' ? ['libaskee_seal.so'] : []
   const names = [`askee-warden${suffix}`, `askee-runner${suffix}`, ...seal]
   for (const name of names)
     if (folder !== undefined && existsSync(join(folder, name))) programs.set(name, join(folder, name))
-  const missing = names.filter((name) => !programs.has(name))
-  if (missing.length > 0) {
-    process.stderr.write(
-      `This installer lacks ${missing.join(' and ')}, so only the JavaScript engine isolates its tasks. ` +
-        'For native containment, build it on its own system with Rust, or name a folder of built programs in ASKEE_NATIVE_DIR.\n',
-    )
-  }
+  const missing = names.filter((name) => !programs.has(name)).join(' and ')
+  if (missing === '') return programs
+  const remedy =
+    'Build it on its own system with Rust, or name a folder of built programs in ASKEE_NATIVE_DIR.'
+  if (isRelease) throw new Error(`a release needs ${missing}. ${remedy}`)
+  process.stderr.write(
+    `This installer lacks ${missing}, so only the JavaScript engine isolates its tasks. ${remedy}\n`,
+  )
   return programs
 }
 
 /** Builds the native programs and returns their directory, or undefined if they cannot be built on this machine. */
-function build({ platform, arch }: BuildTarget): string | undefined {
+function build({ platform, arch }: BuildTarget, isRelease: boolean): string | undefined {
   if (platform !== process.platform || arch !== process.arch)
     return platform === 'win32' ? crossBuildForWindows('release') : undefined
   if (process.env.ASKEE_NATIVE !== 'skip')
-    runTool(process.execPath, 'scripts/build-native.ts', '--optional', '--quiet')
+    runTool(process.execPath, 'scripts/build-native.ts', '--quiet', ...(isRelease ? [] : ['--optional']))
   return join(WORKSPACE, 'target/release')
 }
 

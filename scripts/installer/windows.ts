@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
-import { APP_ID } from '../../apps/desktop/src/identity.ts'
+import { APP_ID, TOAST_ACTIVATOR_CLSID } from '../../apps/desktop/src/identity.ts'
 import {
   ASKEE_PACKAGE_VERSION,
   addAppToResources,
@@ -53,6 +53,7 @@ async function pack(build: InstallerBuildContext): Promise<string[]> {
     VERSION: ASKEE_PACKAGE_VERSION,
     NUMERIC_VERSION: ASKEE_PACKAGE_VERSION.replace(/[-+].*/, ''),
     APP_ID,
+    TOAST_ACTIVATOR_CLSID,
     NODE: node,
     SCRIPT: script,
     ...(hasCommand ? { COMMAND: command } : {}),

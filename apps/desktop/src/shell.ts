@@ -14,7 +14,7 @@ import { startWatchdog } from './crash-recovery.ts'
 import { findLinkArgument, isInvitationLink } from './deep-link.ts'
 import { protectDiskReserve } from './downloads.ts'
 import type { ElectronApi } from './electron.ts'
-import { APP_ID } from './identity.ts'
+import { APP_ID, TOAST_ACTIVATOR_CLSID } from './identity.ts'
 import { type LoginItem, START_HIDDEN_OPTION } from './login-item.ts'
 import { createLoginItemRelease } from './login-release.ts'
 import { createNotificationSender, type NotificationSender } from './notification-sender.ts'
@@ -80,8 +80,12 @@ export async function runDesktopApp(
   const { app, Menu, Notification } = electron
   const { atLogin } = init
   if (!app.requestSingleInstanceLock() || init.args.includes(QUIT)) return void app.quit()
-  // Windows shows notifications only for an id that a shortcut in the Start menu has.
-  if (process.platform === 'win32') app.setAppUserModelId(APP_ID)
+  if (process.platform === 'win32') {
+    // Windows shows notifications only for an id that a shortcut in the Start menu has.
+    app.setAppUserModelId(APP_ID)
+    // The tests' Electron lacks this method.
+    app.setToastActivatorCLSID?.(TOAST_ACTIVATOR_CLSID)
+  }
   const client = createControlClient(init.socket)
   // The agent starts more slowly than Electron, so start both in parallel.
   // A crash of the app must not start an agent that the user has stopped.

@@ -48,6 +48,7 @@ export function createElectronStandIn(platform: NodeJS.Platform, folder: string)
     getPath: () => folder,
     setPath: vi.fn(),
     setAppUserModelId: vi.fn(),
+    setToastActivatorCLSID: vi.fn(),
     setAsDefaultProtocolClient: vi.fn(),
     moveToApplicationsFolder: vi.fn(() => true),
     setActivationPolicy(policy: string) {

@@ -8,6 +8,7 @@ import { MINUTE } from '@askee/core/units'
 import { getMessages } from '@askee/dashboard/i18n'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { AgentStatus } from '../src/agent/status.ts'
+import { TOAST_ACTIVATOR_CLSID } from '../src/identity.ts'
 import type { DesktopApp } from '../src/shell.ts'
 import { startDesktopApp } from '../src/start.ts'
 import { isIconRegistered } from '../src/tray/panel.ts'
@@ -321,6 +322,11 @@ describe('the app on a stand-in for Windows', () => {
   it('DSK-1 explains the firewall’s prompt once', async () => {
     expect((await start('win32')).system.notices).toEqual([tray.firewall])
     expect((await start('win32')).system.notices).toEqual([])
+  })
+
+  it('DSK-1 registers for clicks on notifications under the class that the installer names', async () => {
+    const { app } = await start('win32')
+    expect(app.setToastActivatorCLSID).toHaveBeenCalledExactlyOnceWith(TOAST_ACTIVATOR_CLSID)
   })
 
   it('DSK-4 notices that the user has switched off its start at login', async () => {

@@ -1,5 +1,8 @@
-/** Windows limits a path to 259 characters. This leaves 59 for the folder of downloads and for a browser's " (1)". */
-const MAX_NAME_LENGTH = 200
+/**
+ * Windows limits a path to 259 characters, and Chromium shortens a name unless 16 more are free. This leaves 63 for the folder
+ * of downloads.
+ */
+const MAX_NAME_LENGTH = 180
 
 /**
  * Returns the name under which a Windows installer opens an invitation, or undefined if the invitation does not fit.

@@ -57,3 +57,14 @@ it('DIS-6 puts neither a secret nor a code that is too long into a file name', (
   for (const invitation of [secret, { code: `ASKEE://JOIN/1/${'A'.repeat(200)}` }])
     expect(render(invitation, { installers: [INSTALLER] })).not.toMatch(new RegExp(`\\.join-|${SECRET}`, 'i'))
 })
+
+it.for([
+  [180, true],
+  [181, false],
+] as const)(
+  'DIS-6 leaves room for the folder of downloads: a name of %i characters is offered: %s',
+  ([length, isOffered]) => {
+    const code = `ASKEE://JOIN/1/${'A'.repeat(length - 'Askee-setup.join-1-.exe'.length)}`
+    expect(render({ code }, { installers: [INSTALLER] }).includes('.join-')).toBe(isOffered)
+  },
+)
