@@ -1,28 +1,20 @@
 /**
- * The `prepare` hook. In a checkout, it links the installed Node. For `npm install -g git+…`, it packs `askee` in npm's clone
- * and installs that tarball. For `npm install askee@git+…` in a project, it unpacks the tarball in the clone, where the root
- * package's `exports` finds it.
+ * The `prepare` hook. For `npm install -g git+…`, it packs `askee` in npm's clone and installs that tarball. For
+ * `npm install askee@git+…` in a project, it unpacks the tarball in the clone, where the root package's `exports` finds it.
  *
  * The workspace package has no command of its own, because `npx askee` in a checkout would then install the whole
  * checkout. This file is plain JavaScript because npm runs it with the system's Node, before anything is installed.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { findNode } from './find-node.js'
 
 const TARBALL = 'dist/askee.tgz'
 const { npm_package_resolved: packed, npm_config_global: isGlobal, npm_execpath: npm = '' } = process.env
 
 const isGitInstall = packed !== undefined && (isGlobal === 'true' || packed.includes('git-clone'))
 
-if (!isGitInstall) {
-  // An installation of single workspaces may lack the command, and with it Node.
-  if (existsSync('node_modules/askee')) {
-    const node = findNode()
-    if (process.env.npm_command === 'install') spawnSync(node, ['scripts/engines.ts'], { stdio: 'inherit' })
-  }
-} else if (!existsSync(TARBALL)) {
-  // The tarball exists when npm runs this hook for the second time in its clone.
+// The tarball exists when npm runs this hook for the second time in its clone.
+if (isGitInstall && !existsSync(TARBALL)) {
   run([
     'ci',
     '--no-global',

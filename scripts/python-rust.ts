@@ -25,8 +25,6 @@ export function formatPython(): void {
 export function lintPython(): void {
   installPythonTools()
   ruff('check', '.')
-  // For Python 3.9, ruff accepts syntax that it rejects, such as `a[b := c]`. So the syntax is held to that of 3.8.
-  ruff('check', '--select', 'E9', '--target-version', 'py38', 'src')
   ruff('format', '--check', '.')
   run('packages/python', PYTHON, '-m', 'mypy', '--cache-dir', join(CACHE, 'mypy'), 'src')
 }

@@ -26,8 +26,6 @@ export function createShrinkwrap(manifest: Readonly<Record<string, unknown>>): o
     const path = `node_modules/${name}`
     if (path in packages || lock.packages[path] === undefined) return
     const { dev: _, ...entry } = lock.packages[path]
-    // Restores what engines.ts removed. An updater reuses the installed dependencies only if their entries are identical.
-    if (name in NODE_PACKAGES) entry.bin ??= { node: 'bin/node' }
     packages[path] = entry
     for (const needed of Object.keys({ ...entry.dependencies, ...entry.optionalDependencies })) visit(needed)
   }

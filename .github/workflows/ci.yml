@@ -28,21 +28,29 @@ jobs:
       image: rust:1.100.1-bookworm
       options: --privileged --init --shm-size=8g
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The compatibility tests run released commits.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
       - uses: actions/setup-go@v6
         with:
-          go-version: stable
+          go-version: '1.27'
           cache: false
-      - uses: mamba-org/setup-micromamba@v2
-      - run: apt-get update && apt-get install --yes default-jre-headless maven python3-pip python3-venv
+      - uses: mamba-org/setup-micromamba@v3
+      # setup-python has no builds for Debian.
+      - run: |
+          micromamba create --yes --prefix /opt/python --override-channels --channel conda-forge python=3.15 pip
+          echo /opt/python/bin >> "$GITHUB_PATH"
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - run: apt-get update && apt-get install --yes maven
       - run: git config --global --add safe.directory "$PWD" && rustup component add clippy
       # Docker mounts the RAM disk with noexec, and the tests would then use the slower disk.
       - run: mount -o remount,exec /dev/shm
@@ -56,14 +64,17 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
+      - uses: actions/setup-python@v7
+        with:
+          python-version: '3.15'
       - id: install
         run: npm ci
       # Unlike npm test, this fails if the native sandbox does not build.
@@ -83,12 +94,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-24.04, windows-2025, macos-15]
-        versions:
-          - { node: 20, npm: bundled }
-          - { node: 22, npm: bundled }
-          - { node: 24, npm: bundled }
-          - { node: 26, npm: bundled }
-          - { node: 26, npm: 12 }
+        npm: [bundled, 12]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     defaults:
@@ -100,17 +106,17 @@ jobs:
       ASKEE_NATIVE: skip
       NODE_GYP_FORCE_PYTHON: missing
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           path: my projects
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
-          node-version: ${{ matrix.versions.node }}
+          node-version: 26
           check-latest: true
           package-manager-cache: false
-      - if: matrix.versions.npm != 'bundled'
-        run: npm install --global npm@${{ matrix.versions.npm }}
+      - if: matrix.npm != 'bundled'
+        run: npm install --global npm@${{ matrix.npm }}
       - id: install
         run: npm ci
       - run: npm run simulate

@@ -2,8 +2,7 @@
 import { createRequire } from 'node:module'
 import { locate } from './bundle.js'
 
-// Askee 0.6.0 told programs to use Node 24, so it is still accepted here.
-if (Number.parseInt(process.versions.node, 10) < 24)
+if (Number.parseInt(process.versions.node, 10) < 26)
   throw new Error(`the askee API needs Node 26 (this is ${process.version}). To get it: npm install node@26`)
 
 export const { connect, runLocally, verify } = createRequire(import.meta.url)(locate('apps/cli/src/api.ts'))

@@ -26,8 +26,8 @@ if (!process.execArgv.includes('--disable-sigusr1')) {
 }
 
 // npm forwards signals only to its shell, and SIGKILL is never forwarded. So stop when the parent process is gone.
-const { npm_lifecycle_event: npm, ASKEE_ENDS_WITH_STARTER: older } = process.env
-if (npm !== undefined || older !== undefined) {
+const { npm_lifecycle_event: npm, ASKEE_ENDS_WITH_STARTER: starter } = process.env
+if (npm !== undefined || starter !== undefined) {
   const parent = process.ppid
   const watch = setInterval(() => {
     if (process.ppid === parent && isRunning(parent)) return
@@ -38,12 +38,16 @@ if (npm !== undefined || older !== undefined) {
   }, 1000).unref()
 }
 
-if (Number.parseInt(process.versions.node, 10) >= 26) {
+const major = Number.parseInt(process.versions.node, 10)
+if (major === 26) {
   const { run } = await import('./bundle.js')
   await run('apps/cli/src/main.ts')
-} else {
+} else if (major > 26) {
   const { runOnInstalledNode } = await import('./installed-node.js')
   runOnInstalledNode(['--disable-sigusr1', ...process.argv.slice(1)])
+} else {
+  console.error(`askee needs Node 26, and this is ${process.version}. Install it from https://nodejs.org.`)
+  process.exit(1)
 }
 
 function terminate() {

@@ -1,5 +1,5 @@
-// Used when the command starts on a Node that is too old (`node askee.js …`, and Windows). Runs the installed Node as a
-// child process and forwards signals to it.
+// Used when the command starts on a newer Node (`node askee.js …`, and Windows), whose V8 may have other flags and trap
+// messages. Runs the Node that Askee is tested with as a child process, and forwards signals to it.
 import { spawn } from 'node:child_process'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
@@ -31,7 +31,7 @@ function installedNode() {
     return join(dirname(createRequire(import.meta.url).resolve(`${name}/package.json`)), program)
   } catch {
     process.stderr.write(
-      `askee needs Node 26 or newer (this is ${process.version}), and the package ${name} is not installed\n`,
+      `askee runs only on Node 26. This is ${process.version}, and the package ${name} is not installed\n`,
     )
     process.exit(1)
   }

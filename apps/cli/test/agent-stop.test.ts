@@ -14,11 +14,11 @@ const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const BIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
 
 /**
- * A module that makes Node report an outdated version. `askee` then starts the newer Node that npm installed, as a child
+ * A module that makes Node report a later version. `askee` then starts the Node that npm installed, as a child
  * process.
  */
-const OLD_NODE =
-  'data:text/javascript,Object.defineProperty(process,"versions",{value:{...process.versions,node:"20.1.0"}})'
+const NEWER_NODE =
+  'data:text/javascript,Object.defineProperty(process,"versions",{value:{...process.versions,node:"27.0.0"}})'
 
 /** A module that makes the shutdown take longer than the interval at which `askee` looks for its parent process. */
 const SLOW_STOP =
@@ -30,7 +30,7 @@ describe('askee agent', () => {
     ['SIGINT', 'this Node', []],
     ['SIGTERM', 'this Node', []],
     ['SIGHUP', 'this Node', []],
-    ['SIGTERM', 'an outdated Node that started a newer one', ['--import', OLD_NODE]],
+    ['SIGTERM', 'a newer Node that started the installed one', ['--import', NEWER_NODE]],
   ] as const)('STO-2 stops cleanly during start-up when %s is sent to %s', async (signal, which, options) => {
     const data = join(folder, `${signal} ${which.length}`)
     const more = ['--network', 'local', '--no-mdns', '--log-level', 'silent', '--json']
@@ -61,7 +61,7 @@ describe('askee agent', () => {
   it.skipIf(process.platform === 'win32').each([
     ['SIGTERM', 'npm', 'npm', ['run', '--silent', 'askee', '--']],
     ['SIGTERM', 'npx', 'npx', ['askee']],
-    ['SIGKILL', 'a Node that is too old', process.execPath, ['--import', OLD_NODE, BIN]],
+    ['SIGKILL', 'a newer Node', process.execPath, ['--import', NEWER_NODE, BIN]],
   ] as const)(
     'STO-2 stops cleanly when %s ends its parent process, which is %s',
     async (signal, _which, command, start) => {

@@ -20,7 +20,7 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
 }))
 
 const PACKAGE = fileURLToPath(new URL('../../../packages/python/', import.meta.url))
-const hasPython = spawnSync('python3', ['-c', 'import sys; assert sys.version_info >= (3, 9)']).status === 0
+const hasPython = spawnSync('python3', ['-c', 'import sys; assert sys.version_info >= (3, 15)']).status === 0
 /** A copy with bytecode, so that hundreds of processes need not compile the package. Hashes keep it valid for a task's copies. */
 const PYTHONPATH = buildOnce('python-package', (folder) => {
   cpSync(join(PACKAGE, 'src'), folder, { recursive: true })

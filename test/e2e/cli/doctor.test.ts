@@ -53,6 +53,24 @@ function expectRemedies({ executor, missing }: Diagnosis): void {
 }
 
 describe('askee doctor', () => {
+  it('SBX-3 fails if the sandbox starts but runs no task', ({ skip }) => {
+    if (process.platform === 'win32') skip('only for Linux and macOS')
+    const node = join(directory, 'broken-node')
+    const script = `#!/bin/sh\ncase "$*" in *--wasm-*) exit 9;; esac\nexec '${process.execPath}' "$@"\n`
+    writeFileSync(node, script, { mode: 0o755 })
+    const preload = `--import=data:text/javascript,process.execPath=${JSON.stringify(node)}`
+    const { status, stdout } = spawnSync(
+      process.execPath,
+      [preload, ASKEE_BIN_PATH, 'doctor', '--json', '--data', NOBODY],
+      { encoding: 'utf8', env: { ...process.env, ...WITHOUT_NATIVE } },
+    )
+    expect(JSON.parse(stdout)).toMatchObject({
+      executor: null,
+      problem: expect.stringContaining('exit code 9'),
+    })
+    expect(status).toBe(1)
+  })
+
   it('SBX-3 without native binaries, reports the portable executor, the reason and the remedy', async () => {
     const { code, diagnosis } = await diagnose(['--data', NOBODY], WITHOUT_NATIVE)
     expect(code).toBe(0)

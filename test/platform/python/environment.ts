@@ -1,10 +1,17 @@
 import { execFileSync, spawn } from 'node:child_process'
-import { cpSync, globSync, mkdirSync, symlinkSync } from 'node:fs'
+import { cpSync, globSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { parse } from 'smol-toml'
 import { ASKEE_BIN_PATH, waitForCommandExit } from '../../fixtures/askee.ts'
 
 export const PYTHON_PACKAGE_DIRECTORY = fileURLToPath(new URL('../../../packages/python', import.meta.url))
+
+/** Returns the requirements of an extra of the `askee` package. */
+function listExtra(extra: string): string[] {
+  const { project } = parse(readFileSync(join(PYTHON_PACKAGE_DIRECTORY, 'pyproject.toml'), 'utf8'))
+  return (project as Record<string, Record<string, string[]>>)['optional-dependencies']?.[extra] as string[]
+}
 
 /** A clean virtual environment with the `askee` package, whose default agent is the mesh's `requester`. */
 export class PythonEnvironment {
@@ -21,13 +28,14 @@ export class PythonEnvironment {
     cpSync(PYTHON_PACKAGE_DIRECTORY, at('package'), { recursive: true })
     // This folder's `.python-version` selects 3.14, because onnxruntime, scikit-image and h5py have no build for 3.15 yet.
     execFileSync('python3', ['-m', 'venv', at('venv')], { cwd: import.meta.dirname })
-    const own = at(extra === undefined ? 'package' : `package[${extra}]`)
-    this.install([own, ...packages])
+    this.install(['--no-deps', '--ignore-requires-python', at('package')])
+    this.install([...(extra === undefined ? [] : listExtra(extra)), ...packages])
     mkdirSync(at('home'))
     symlinkSync(at('requester'), at('home/askee'))
   }
 
   install(packages: readonly string[]): void {
+    if (packages.length === 0) return
     const pip = join(this.#directory, 'venv/bin/pip')
     execFileSync(pip, ['install', '--quiet', '--no-compile', ...packages], { stdio: 'pipe' })
   }

@@ -6,7 +6,7 @@ import { PythonEnvironment } from './environment.ts'
 
 const WORKS = /^works$/
 const refusal = (advice: string): RegExp => new RegExp(`compiled code.*${advice}.*Nothing was sent$`)
-/** Each function of `common_packages.py`, with its package and its outcome. These versions need Python 3.11. */
+/** Each function of `common_packages.py`, with its package and its outcome. */
 const PACKAGES: Readonly<Record<string, readonly [requirement: string, outcome: RegExp]>> = {
   sympy: ['sympy==1.14.0', WORKS],
   networkx: ['networkx==3.6.1', WORKS],

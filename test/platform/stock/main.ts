@@ -9,14 +9,8 @@ import { canStartMachine } from '../cluster/machine.ts'
 import { StockComputer, type Versions } from './computer.ts'
 import { FIRST_STEPS, FURTHER_STEPS, SHELL_FUNCTIONS, type Step } from './steps.ts'
 
-/**
- * Each Node has an npm that its release line has shipped. That of Node 24 is from before npm knew `allowScripts`. Those below 26
- * are what users of 0.6.0 may have. They only start the Node that npm installs with Askee.
- */
+/** Node 26 with its own npm, and with the next one. */
 const PAIRS: Readonly<Record<string, Versions>> = {
-  'node-20': { node: '20.20.2', npm: '10.8.2' },
-  'node-22': { node: '22.24.0', npm: '10.9.4' },
-  'node-24': { node: '24.11.1', npm: '11.6.2' },
   'node-26': { node: '26.15.1', npm: '11.21.3' },
   'npm-12': { node: '26.15.1', npm: '12.2.3' },
 }

@@ -49,7 +49,7 @@ export function cachePackageMetadata(): void {
 /** Installs CPython for Windows from conda-forge. Without micromamba it does nothing, and the Python test is skipped. */
 export function preparePython(): void {
   if (existsSync(WINDOWS_PYTHON_EXECUTABLE)) return
-  const selection = ['--platform', 'win-64', '--override-channels', '--channel', 'conda-forge', 'python=3.14']
+  const selection = ['--platform', 'win-64', '--override-channels', '--channel', 'conda-forge', 'python=3.15']
   spawnSync(
     'micromamba',
     ['create', '--yes', '--quiet', '--prefix', dirname(WINDOWS_PYTHON_EXECUTABLE), ...selection],

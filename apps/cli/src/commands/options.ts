@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import type { AssuranceMode, EnginePolicy } from '@askee/compute'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command, InvalidArgumentError, Option } from 'commander'
@@ -6,6 +7,9 @@ import type { ZodNumber } from 'zod'
 
 /** The data directory that is used without `--data`. */
 export function defaultDataDirectory(): string {
+  const { XDG_DATA_HOME } = process.env
+  // env-paths ignores a value such as `~/data`, which Askee expands.
+  if (process.platform === 'linux' && XDG_DATA_HOME) return join(XDG_DATA_HOME, 'askee')
   return envPaths('askee', { suffix: '' }).data
 }
 

@@ -27,6 +27,15 @@ const PROBE = Buffer.from(
   'base64',
 )
 
+/** Runs one small task. Throws if the executor does not return its result. */
+export async function runTrialTask(executor: Executor): Promise<void> {
+  const { module } = await prepareTask(PROBE, { memoryBytes: LIMITS.memoryBytes, input: 'described' })
+  const files = [{ path: 'input', bytes: new Uint8Array(1) }]
+  const input = encodeProgramInput({ args: ['input'], files, seed: new Uint8Array(8) })
+  const [result] = await new ReferenceRunner(executor).of(module, LIMITS).run([input])
+  check(result && decodeProgramOutput(result.output).exitCode === OPENED_FILE, 'a task gave a wrong result')
+}
+
 /** Runs a task that tries to open a file of this computer, and a socket. */
 export async function checkSandbox(executor: Executor, folder: string): Promise<string> {
   const file = join(folder, 'private.txt')

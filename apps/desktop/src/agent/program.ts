@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import envPaths from 'env-paths'
 import { listOptionValues } from '../options.ts'
 import { locateAskeeCommand } from './command.ts'
@@ -12,7 +13,14 @@ export function resolveAgentLaunchSettings(resources: string, args: readonly str
   const bootstrap = listOptionValues(args, '--bootstrap').flatMap((address) => ['--bootstrap', address])
   return {
     command: locateAskeeCommand(resources),
-    dataDirectory: named ?? envPaths('askee', { suffix: '' }).data,
+    dataDirectory: named ?? defaultDataDirectory(),
     options: [...JSON.parse(process.env.ASKEE_AGENT_OPTIONS ?? '[]'), ...bootstrap],
   }
+}
+
+function defaultDataDirectory(): string {
+  const { XDG_DATA_HOME } = process.env
+  // env-paths ignores a value such as `~/data`, which Askee expands.
+  if (process.platform === 'linux' && XDG_DATA_HOME) return join(XDG_DATA_HOME, 'askee')
+  return envPaths('askee', { suffix: '' }).data
 }

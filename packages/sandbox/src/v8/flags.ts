@@ -1,4 +1,5 @@
 import { fileURLToPath } from 'node:url'
+import { AskeeError } from '@askee/core'
 import { V8_STACK_KB } from '@askee/wasm'
 import { addressSpaceFlags } from '../address-space.ts'
 import { RUNNER_FOLDER_IN_SANDBOX } from './files.ts'
@@ -8,7 +9,6 @@ export const RUNNER_SCRIPT_DIRECTORY = fileURLToPath(new URL('../../child/', imp
 
 /** @internal Exported for benchmarks. */
 export const COMPILER_FLAGS = [
-  '--experimental-wasm-branch-hinting',
   // Otherwise slow baseline code keeps using the CPU while its replacement is compiled.
   '--wasm-sync-tier-up',
   // The program's compiler has already unrolled its loops. Copies of their fuel checks would only take time to compile.
@@ -20,8 +20,17 @@ export const COMPILER_FLAGS = [
   '--wasm-inlining-budget=20000',
 ]
 
-/** Returns the Node flags for a runner whose script is in `folder`. The runner reports its flags in its HELLO frame. */
+/**
+ * Returns the Node flags for a runner whose script is in `folder`. The runner reports its flags in its HELLO frame.
+ * @throws AskeeError `sandbox/start` on any Node but the tested one, because V8's flags and trap messages change between versions
+ */
 export function runnerFlags(folder: string, more: readonly string[]): string[] {
+  const { node } = process.versions
+  if (!node.startsWith('26.'))
+    throw new AskeeError(
+      'sandbox/start',
+      `tasks run only on Node 26, and this is ${node}. To get it: npm install node@26`,
+    )
   return [
     '--no-warnings',
     '--disable-sigusr1',

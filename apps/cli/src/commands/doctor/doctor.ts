@@ -133,12 +133,13 @@ async function wardenPath(): Promise<string | null> {
   return warden === undefined ? null : realpath(warden)
 }
 
-/** Starts an executor and returns its description, or the reason why it failed. */
+/** Runs a task on a new executor, and returns the executor's description, or the reason why it failed. */
 async function probe(policy: ExecutorPolicy): Promise<NodeStatusView['executor'] | string> {
   const { chooseExecutor } = await import('@askee/sandbox')
   const executor = chooseExecutor(SYSTEM_COMPONENTS, { policy })
   try {
     await executor.start()
+    await (await import('../../self-test/sandbox.ts')).runTrialTask(executor)
     return viewOf(executor.describe())
   } catch (error) {
     return errorText(error)
