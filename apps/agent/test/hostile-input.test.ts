@@ -89,7 +89,7 @@ it("NET-5 a fleet's server still answers after any request", async () => {
   const dial = () => connectTls({ host, port: server.port, rejectUnauthorized: false })
   const post = (path: string, body: object) =>
     httpRequest(`POST /v1/${path}`, JSON_TYPE, JSON.stringify(body))
-  const report = { host: 'a', version: '0.1.0', state: 'waiting', reason: null, problems: [], policy: 0 }
+  const report = { host: 'a', version: '0.7.0', state: 'waiting', reason: null, problems: [], policy: 0 }
   const secret = '00'.repeat(16)
   const routes = [
     post('certificate', { request: 'AAAA', secret }),

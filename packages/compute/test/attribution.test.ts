@@ -162,16 +162,4 @@ describe('the name for a project’s thanks', () => {
     attributions.setName(next, { name: null, sequence: 1 })
     expect(attributions.of(lost).name).toBeNull()
   })
-
-  it('CMP-24 is no longer sent to an older project after a few attempts, until that connects again', async () => {
-    const older = await cluster.node(cluster.requesterIdentity)
-    const { id, world, start } = await createVolunteer()
-    expect(await (await start()).set(project, 'Ada', [])).toEqual({ name: 'Ada', isDelivered: false })
-    await cluster.time.sleep(5 * HOUR)
-    expect(world.requests).toBe(5)
-    await older.stop()
-    const requester = await startProject()
-    await cluster.time.sleep(MINUTE)
-    expect(requester.attributions.of(id).name).toBe('Ada')
-  })
 })

@@ -23,12 +23,12 @@ function manifestOf() {
 
 /** A volunteer with this bandwidth limit, and a requester that counts the messages it receives. */
 async function pairOf(bandwidthMbpsMax: number, task = honestTask) {
-  const received = { offer: 0, commit: 0, heartbeat: 0 }
+  const received = { offer: 0, commit: 0, bufferedHeartbeat: 0 }
   const mesh = await cluster.node(cluster.requesterIdentity)
-  for (const name of ['offer', 'commit', 'heartbeat'] as const) {
+  for (const name of ['offer', 'commit', 'bufferedHeartbeat'] as const) {
     mesh.handle(COMPUTE_PROTOCOL_IDS[name], PROTOCOL_LIMITS[name], async () => {
       received[name]++
-      return encode({ drop: [] })
+      return encode(name === 'bufferedHeartbeat' ? { drop: [], interval: 0, priorities: [] } : { drop: [] })
     })
   }
   await mesh.putBlock(EMPTY_MODULE)

@@ -48,10 +48,10 @@ describe('protocol features', () => {
       const errors: unknown[] = []
       const onOffer = (_: unknown, error?: unknown): void => void (error && errors.push(error))
       const { worker } = await cluster.volunteer(undefined, { wrapMesh, init: { version }, onOffer })
-      const id = await requester.submit(createCampaignSpec(1, { f: 0 }))
+      await requester.submit(createCampaignSpec(1, { f: 0 }))
       await cluster.eventually(() => errors[0]).toMatchObject({ details: { code: 'compute/needs' } })
-      expect(requester.report(id).volunteers).toMatchObject({
-        ready: 0,
+      expect(requester.list()[0]).toMatchObject({
+        volunteers: { ready: 0 },
         problems: [{ code: 'compute/needs' }],
       })
       expect(worker.status().leases).toEqual([])
@@ -99,7 +99,7 @@ describe('protocol features', () => {
     await cluster.volunteer(undefined, { onOffer: (_, error) => void (error && errors.push(error)) })
     const id = await requester.submit(createCampaignSpec(1, { f: 0 }))
     const code = 'compute/project-outdated'
-    await cluster.eventually(() => requester.report(id).volunteers.problems).toMatchObject([{ code }])
+    await cluster.eventually(() => requester.waits(id).problems).toMatchObject([{ code }])
     expect(errors[0]).toMatchObject({
       code,
       message: expect.stringContaining('ask its researcher to update'),

@@ -11,6 +11,7 @@ import {
   Cluster,
   createCampaignSpec,
   expectFinished,
+  OFFER_HEAD,
   TEST_PERMISSIONS,
   type Volunteer,
 } from './support/cluster.ts'
@@ -299,7 +300,7 @@ describe('consent enforcement', () => {
       mesh.request(
         cluster.requesterIdentity.id,
         COMPUTE_PROTOCOL_IDS.offer,
-        encode({ v: 1, campaign: id, token, capabilities }),
+        encode({ ...OFFER_HEAD, campaign: id, token, capabilities }),
       )
     expect(await refusal(offer('a.b.c'))).toMatch(/^consent\//)
     expect(await refusal(offer(volunteer.token))).toBe('consent/subject')
@@ -351,7 +352,7 @@ describe('protocol message validation', () => {
     const id = await requester.submit(createCampaignSpec(1))
     behind = 600_000
     const capabilities = { engine: 'v8', tier: 'process', slots: 1, queue: 4, memoryBytes: 1e9 }
-    const offer = encode({ v: 1, campaign: id, token: volunteer.token, capabilities })
+    const offer = encode({ ...OFFER_HEAD, campaign: id, token: volunteer.token, capabilities })
     const to = cluster.requesterIdentity.id
     expect(await refusal(volunteer.mesh.request(to, COMPUTE_PROTOCOL_IDS.offer, offer))).toBe(
       'compute/future',

@@ -2,7 +2,7 @@ import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { encode } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, OFFER_HEAD } from './support/cluster.ts'
 import { honestTask } from './support/function-executor.ts'
 import { createLargeOutputCampaign } from './support/large-tasks.ts'
 
@@ -75,7 +75,7 @@ describe('revoking a consent', () => {
       .eventually(() => volunteer.registry.history.entries(volunteer.consent).map(({ act }) => act))
       .toContain('told')
     const offer = {
-      v: 1,
+      ...OFFER_HEAD,
       campaign: await requester.submit(createCampaignSpec(1)),
       token: volunteer.token,
       capabilities: { engine: 'v8', tier: 'process', slots: 1, queue: 8, memoryBytes: 1e9 },

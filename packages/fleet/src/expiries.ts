@@ -6,7 +6,7 @@ import { DAY } from '@askee/core/units'
 import { listJoinCodes, openFleetFolder, readJoinCodeCreation } from './folder.ts'
 import { readLinkManifest } from './policy-projects.ts'
 
-/** The default lifetime of a join code, which is assumed for the codes of earlier releases. */
+/** The default lifetime of a join code, which is assumed for a code whose creation time was not stored. */
 const DEFAULT_CODE_LIFETIME = DAY
 
 /** An expired certificate stays listed, because nothing works until it is replaced. */

@@ -106,9 +106,9 @@ describe('request stream frames', () => {
   })
 
   it('NET-5 round-trips the protocol, timeout and size limit of a request', () => {
-    const head = encodeRequestHead('/askee/compute/offer/1', 1234.4, 99)
+    const head = encodeRequestHead('/askee/compute/offer/2', 1234.4, 99)
     expect(decodeRequestHead(concat(head, utf8('body')))).toEqual({
-      protocol: '/askee/compute/offer/1',
+      protocol: '/askee/compute/offer/2',
       timeout: 1234,
       maxResponseBytes: 99,
       bodyOffset: head.byteLength,

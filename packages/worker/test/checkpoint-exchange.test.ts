@@ -10,7 +10,7 @@ it.each([
   const add = vi.fn()
   const exchange = new CheckpointExchange({
     consents: { limitsOf: () => ({ clauses }) },
-    supports: () => true,
+    isRegisteredWith: () => true,
     leaseData: { outputs: { add, remove() {} } },
     leases: { state: { unreachable: new Set() } },
     mesh: { request: async () => encode({ keep: null }) },

@@ -17,7 +17,7 @@ it('CMP-21 adds checkpoints to a large module only for the tasks that need them,
   const context = {
     gated,
     logger: silentLogger,
-    supports: () => false,
+    isRegisteredWith: () => false,
     ledger: () => ledger,
     init: { modules: 4, moduleBytes: 2 ** 30 },
   }
@@ -68,7 +68,7 @@ it.each([
       executor: { describe: () => ({ name: 'native' }) },
       init: { modules: 4, moduleBytes: 2 ** 30 },
       ledger: () => ledger,
-      supports: () => false,
+      isRegisteredWith: () => false,
       instrument,
     } as never)
     const prepare = async ([module, task]: [Digest, Uint8Array]): Promise<void> => {
@@ -100,7 +100,7 @@ function createQuickCache(convert = async (): Promise<void> => {}, images?: obje
       executor: { describe: () => ({ name: 'native' }) },
       init: { modules: 4, moduleBytes: 1 },
       ledger: () => null,
-      supports: () => false,
+      isRegisteredWith: () => false,
       instrument,
     } as never,
     images as never,

@@ -34,7 +34,6 @@ beforeEach(() => {
     bandwidth: { take: async () => undefined },
     leases: { hasUncommitted: () => hasMore, drop: (_from: unknown, ids: LeaseId[]) => dropped.push(...ids) },
     exchange: { reportLate: async () => {} },
-    supports: () => true,
     stopping: () => new AbortController().signal,
   }
   const campaign = digestOf(utf8('c')) as string as CampaignId

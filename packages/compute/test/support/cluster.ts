@@ -1,4 +1,5 @@
 import { isAbsolute } from 'node:path'
+import { PROTOCOL_FEATURES, RECENT_RELEASE_FLAG } from '@askee/compute-protocol/features'
 import { readMemoryGuardLimit } from '@askee/compute-protocol/memory-guard'
 import { createCampaignTopicRules } from '@askee/compute-protocol/topic'
 import {
@@ -354,3 +355,6 @@ export const PLAIN_APPLICATION = {
   instance: '',
   isStopped: false,
 } as const
+
+/** The version and features of an offer. */
+export const OFFER_HEAD = { v: 2, features: [...PROTOCOL_FEATURES, RECENT_RELEASE_FLAG] } as const

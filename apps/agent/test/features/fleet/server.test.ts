@@ -24,7 +24,7 @@ import {
 } from '../../../../../packages/fleet/src/folder.ts'
 import { type RunningFleetServer, serveFleet } from '../../../src/features/fleet/index.ts'
 
-const report = { host: 'lab-1', version: '0.1.0', state: 'waiting', reason: null, problems: [], policy: 0 }
+const report = { host: 'lab-1', version: '0.7.0', state: 'waiting', reason: null, problems: [], policy: 0 }
 
 describe('the fleet server', () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-fleet-'))

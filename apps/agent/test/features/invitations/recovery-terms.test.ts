@@ -49,7 +49,7 @@ const WAYS: Record<string, (project: ControlClient) => Promise<void>> = {
     const manifest = await client.signManifest({ ...ASK, ...limits, lifetimeMs: HOUR, validForMs: HOUR })
     await agree(await volunteer.client.invite(manifest))
   },
-  async 'a withdrawn invitation of 0.4.0'(client) {
+  async 'a withdrawn invitation without recovery terms'(client) {
     const { id, link } = await client.createInvitation(ASK)
     await open(link)
     await client.withdrawInvitation(id)
