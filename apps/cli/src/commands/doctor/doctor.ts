@@ -14,7 +14,7 @@ import { printJson, printToStdout } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { formatBootstrapPeers } from '../agent/bootstrap-peers.ts'
 import { type ClientOptions, createClient } from '../client.ts'
-import { SYSTEM_COMPONENTS } from '../jobs/local-executor.ts'
+import { SYSTEM_COMPONENTS, withExecutor } from '../jobs/local-executor.ts'
 import { createExecutorOption, defaultDataDirectory } from '../options.ts'
 import { missingLayerRemedy } from './remedies.ts'
 
@@ -96,7 +96,8 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
   const { data: dataDirectory, control } = options
   const location = { dataDirectory, ...(control === undefined ? {} : { controlSocket: control }) }
   const found = runPreflightChecks(location, status === null ? 'none' : 'answers')
-  const probed = status === null ? await probe(options.executor) : await checkAgent(client, status)
+  const started = status === null ? await probe(options.executor) : await checkAgent(client, status)
+  const probed = typeof started === 'string' ? started : await tryTask(started)
   const executor = typeof probed === 'string' ? null : probed
   const missing = (executor?.report ?? []).filter((layer) => layer.state === 'missing')
   const { listIsolatingLayers } = await import('@askee/sandbox')
@@ -133,19 +134,25 @@ async function wardenPath(): Promise<string | null> {
   return warden === undefined ? null : realpath(warden)
 }
 
-/** Runs a task on a new executor, and returns the executor's description, or the reason why it failed. */
+/** Starts an executor and returns its description, or the reason why it failed. */
 async function probe(policy: ExecutorPolicy): Promise<NodeStatusView['executor'] | string> {
   const { chooseExecutor } = await import('@askee/sandbox')
   const executor = chooseExecutor(SYSTEM_COMPONENTS, { policy })
   try {
     await executor.start()
-    await (await import('../../self-test/sandbox.ts')).runTrialTask(executor)
     return viewOf(executor.describe())
   } catch (error) {
     return errorText(error)
   } finally {
     await executor.stop()
   }
+}
+
+/** Runs one task on such an executor. Returns the executor, or the reason why the task failed. */
+async function tryTask(executor: NodeStatusView['executor']): Promise<NodeStatusView['executor'] | string> {
+  const { runTrialTask } = await import('../../self-test/sandbox.ts')
+  const policy = executor.name === 'portable' ? 'portable' : executor.engine === 'v8' ? 'v8' : 'native'
+  return withExecutor(policy, runTrialTask).then(() => executor, errorText)
 }
 
 async function probeEngine(engine: EngineStatus['engine'], policy: ExecutorPolicy): Promise<EngineStatus> {
