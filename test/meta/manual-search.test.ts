@@ -8,6 +8,7 @@ import { findSection, KEYWORDS } from '../../packages/manual/src/keywords/index.
 const SEARCHES: readonly (readonly [query: string, target: RegExp])[] = [
   ['computer gets hot', /rules#.*(?:fan|hot|temperature)/],
   ['my laptop is really loud', /rules#.*(?:fan|quiet)/],
+  ['overheating', /rules#.*(?:fan|hot|temperature)/],
   ['is this a virus', /safe/],
   ['will my power bill go up', /^volunteers\/.*cost/],
   ['only on weekends', /rules#.*(?:night|days|hours)/],

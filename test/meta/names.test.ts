@@ -21,7 +21,7 @@ const ALLOWED_PHRASES = [
 ]
 /** Signed texts, test suites, and the users' own words that the search understands. */
 const EXEMPT_SOURCES =
-  /^packages\/(?:consent\/src\/life\/(?:lines|earlier-text)|record\/src\/format\/|\w+\/src\/testing\/|manual\/src\/(?:keywords|synonyms))/
+  /^packages\/(?:consent\/src\/life\/(?:lines|earlier-text)|record\/src\/format\/|\w+\/src\/testing\/|manual\/src\/keywords)/
 const SQL = /\b(?:SELECT|INSERT|WHERE|CREATE TABLE)\b/
 
 const files = listProjectFiles().filter((file) => existsSync(file))

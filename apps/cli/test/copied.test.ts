@@ -47,12 +47,10 @@ it('KEY-1 takes shares from a picture and standard input, and names a damaged sp
   expect(printNote).toHaveBeenCalledWith(expect.stringContaining('torn.txt is mistyped'))
 })
 
-it('PER-8 names a format that it cannot read', async () => {
+it('PER-8 says what to do with a file that is not text', async () => {
   const word = save('code.docx', `PK\x03\x04\x14\0${'\0'.repeat(24)}word/document.xml`)
-  await expect(readRecoverySecret({ code: word })).rejects.toThrow('cannot read Word files')
-  await expect(readRecoverySecret({ share: [save('a', '%PDF-1.7')] })).rejects.toThrow(
-    'cannot read PDF files',
-  )
+  await expect(readRecoverySecret({ code: word })).rejects.toThrow('only plain text')
+  await expect(readRecoverySecret({ share: [save('a', '%PDF-1.7\0')] })).rejects.toThrow('only plain text')
 })
 
 it('PER-8 never repeats a secret that was given as an argument', async () => {

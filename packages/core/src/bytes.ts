@@ -1,43 +1,25 @@
 /** Small, allocation-conscious helpers over `Uint8Array`, the same in Node and in a browser. */
 
-const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'))
-/** Bytes per `String.fromCharCode` call. More arguments would overflow the stack. */
-const SLICE = 8192
+import { base64, hex } from '@scure/base'
 
 /** Encodes bytes as lower-case hexadecimal. */
 export function toHex(bytes: Uint8Array): string {
-  let text = ''
-  for (const byte of bytes) text += HEX[byte]
-  return text
+  return hex.encode(bytes)
 }
 
-/** Decodes hexadecimal text. @throws RangeError if its length is odd or a character is not a hexadecimal digit */
+/** Decodes hexadecimal text. @throws if its length is odd or a character is not a hexadecimal digit */
 export function fromHex(text: string): Uint8Array {
-  if (text.length % 2 !== 0 || !/^[0-9a-fA-F]*$/.test(text)) {
-    throw new RangeError(`expected hexadecimal text of even length, received ${text.length} characters`)
-  }
-  const bytes = new Uint8Array(text.length / 2)
-  for (let i = 0; i < bytes.length; i++) bytes[i] = 16 * hexDigit(text, 2 * i) + hexDigit(text, 2 * i + 1)
-  return bytes
-}
-
-/** Returns the value of a hexadecimal digit: its low four bits, plus 9 for letters (codes from 64 up). */
-function hexDigit(text: string, at: number): number {
-  const code = text.charCodeAt(at)
-  return (code & 15) + 9 * (code >> 6)
+  return hex.decode(text)
 }
 
 /** Encodes bytes as base64 (RFC 4648, section 4). */
 export function toBase64(bytes: Uint8Array): string {
-  let binary = ''
-  for (let at = 0; at < bytes.length; at += SLICE)
-    binary += String.fromCharCode(...bytes.subarray(at, at + SLICE))
-  return btoa(binary)
+  return base64.encode(bytes)
 }
 
-/** Decodes base64 text. @throws DOMException if the text is not valid base64 */
+/** Decodes base64 text with its padding. @throws if the text is anything else */
 export function fromBase64(text: string): Uint8Array {
-  return Uint8Array.from(atob(text), (character) => character.charCodeAt(0))
+  return base64.decode(text)
 }
 
 /** Encodes text as UTF-8. */

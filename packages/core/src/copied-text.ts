@@ -1,10 +1,10 @@
 /**
- * Undoes what retyping, mail programs and word processors do to a code or a link. Each format's parser searches the result, and
- * its own checksum or syntax decides what counts. Every step takes linear time.
+ * Ignores white space, reply markers, letter case and look-alike characters in a copied code or link. Each format's parser
+ * searches the result, and its own checksum or syntax decides what counts. Every step takes linear time.
  */
 import { orUndefined } from './errors.ts'
 
-/** Characters beyond this position are not searched. A saved mail has its attachments there. */
+/** Characters beyond this position are not searched. */
 const MAX_SEARCHED_LENGTH = 4_194_304
 /** How many occurrences of a prefix are examined. */
 const MAX_CANDIDATES = 16
@@ -13,16 +13,6 @@ const MAX_GAPS = 512
 /** Cyrillic, Greek and other characters that a keyboard layout or text recognition substitutes, and their ASCII twins. */
 const LOOKALIKES = 'АВЕКМНОРСТХУавекмнорстхуΑΒΕΖΗΙΚΜΝΟΡΤΥΧοØø×ıİ−»│'
 const TWINS = 'ABEKMHOPCTXYabekmhopctxyABEZHIKMNOPTYXo00xiI->|'
-const ENTITIES: Readonly<Record<string, string>> = {
-  amp: '&',
-  gt: '>',
-  lt: '<',
-  quot: '"',
-  ndash: '–',
-  mdash: '—',
-  nbsp: ' ',
-  shy: '',
-}
 
 /** A part of a copied text that was not used. `text` never quotes the input, which may be secret. */
 export interface CopyWarning {
@@ -36,37 +26,19 @@ export interface CopyWarning {
  */
 export function searchCopiedText<T>(copied: string, find: (reading: string) => T[]): T[] {
   const text = copied.slice(0, MAX_SEARCHED_LENGTH)
-  // In plain text, a line of a link may also end with `=`.
-  const decoded = decodeQuotedPrintable(text)
-  const isEncoded = /=3D|=[C-E][\dA-F]=[89AB][\dA-F]|=20\r?\n/.test(text.replace(/=\r?\n/g, ''))
-  const readings = [...new Set(isEncoded ? [decoded, text] : [text, decoded])]
   // Word processors turn two hyphens into one long dash.
-  const doubled = readings.map((reading) => reading.replace(/[–—]/g, '--'))
-  for (const reading of new Set([...readings, ...doubled])) {
+  for (const reading of new Set([text, text.replace(/[–—]/g, '--')])) {
     const found = find(normalize(reading))
     if (found.length > 0) return found
   }
   return []
 }
 
-function decodeQuotedPrintable(text: string): string {
-  return text
-    .replace(/=[ \t]*\r?\n/g, '')
-    .replace(
-      /(?:=[\dA-F]{2}){1,300}/g,
-      (run) =>
-        orUndefined(() => decodeURIComponent(run.replace(/=/g, '%'))) ??
-        run.replace(/=9[67]/g, '–').replace(/=../g, ' '),
-    )
-}
-
 function normalize(text: string): string {
   return (
     text
-      .replace(/<(w?)br ?\/?>/gi, (_, isOptional: string) => (isOptional ? '' : '\n'))
-      .replace(/&(?:#(\d{1,5}|x[\da-f]{1,4})|([a-z]{2,5}));/gi, (entity, number?: string, name = '') =>
-        number ? String.fromCharCode(Number(`0${number}`)) : (ENTITIES[name] ?? entity),
-      )
+      // Askee's own SVG pictures contain their link.
+      .replace(/&amp;/g, '&')
       // One character at a time, because normalizing a run of combining marks takes quadratic time.
       .replace(/[^\t-~]/gu, (one) => TWINS[LOOKALIKES.indexOf(one)] ?? one.normalize('NFKC'))
       .replace(/[\0\p{Cf}]/gu, '')

@@ -30,6 +30,6 @@ describe('byte helpers', () => {
   })
 
   it.each(['abc', 'zz', '0x'])('CON-4 rejects the invalid hexadecimal text %s', (text) => {
-    expect(() => fromHex(text)).toThrow(RangeError)
+    expect(() => fromHex(text)).toThrow(/hex/i)
   })
 })

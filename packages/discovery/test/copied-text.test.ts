@@ -40,18 +40,11 @@ const retypings = fc.subarray<(code: string) => string>([
   (code) => code.replaceAll('-', '\u2011'),
   (code) => code.replace(/.{9}/g, '$&\u200b'),
 ])
-const quotedPrintable = (text: string): string =>
-  text
-    .replace(/[^\r\n -<>-~]/gu, (one) => encodeURIComponent(one).replaceAll('%', '='))
-    .replace(/.{75}/g, '$&=\r\n')
 const savings = fc.constantFrom<(text: string) => Buffer>(
   (text) => Buffer.from(text),
   (text) => Buffer.from(`\ufeff${text}`),
   (text) => Buffer.from(`\ufeff${text}`, 'utf16le'),
   (text) => Buffer.from(text, 'utf16le').swap16(),
-  (text) => Buffer.from(quotedPrintable(text)),
-  (text) =>
-    Buffer.from(`Content-Transfer-Encoding: base64\r\n\r\n${Buffer.from(text).toString('base64')}\r\n--end`),
 )
 /** Functions that retype a code, quote it in a mail, save that, and read the file. */
 const copiers = fc

@@ -68,10 +68,9 @@ describe('findInvitationLink', () => {
     )
   })
 
-  it('DIS-4 undoes HTML escaping and quoted-printable encoding', () => {
+  it('DIS-4 reads a link whose ampersands are escaped, as in an SVG picture', () => {
     const link = buildFullLink(`a.b.${'c'.repeat(86)}`, PEERS)
     expect(findInvitationLink(`<a href="${link.replaceAll('&', '&amp;')}">join</a>`)).toBe(link)
-    expect(findInvitationLink(link.replaceAll('=', '=3D').replace(/.{75}/g, '$&=\r\n'))).toBe(link)
   })
 
   it('DIS-4 returns an incomplete link unchanged, and undefined for text without a link', () => {

@@ -83,7 +83,7 @@ describe('QR code images', () => {
       ['half a picture', png.subarray(0, png.byteLength / 2), 'invitation/not-a-picture', /damaged/],
       ['a large file', new Uint8Array(MAX_PICTURE_BYTES + 1), 'invitation/too-large', /MB/],
       ['a huge picture', huge, 'invitation/too-large', /200000 × \d+ pixels/],
-      ['HEIC', utf8('\0\0\0\u0018ftypheic\0\0\0\0'), 'invitation/not-a-picture', /HEIC/],
+      ['HEIC', utf8('\0\0\0\u0018ftypheic\0\0\0\0'), 'invitation/not-a-picture', /only plain text/],
       ['text', utf8('Dear all,\n'), 'invitation/not-a-picture', /text/],
       ['nothing', new Uint8Array(), 'invitation/not-a-picture', /no invitation/],
       ['anything', Uint8Array.of(0xff, 0xfe, 0xfd), 'invitation/not-a-picture', /not a picture/],

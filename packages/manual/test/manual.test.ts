@@ -63,19 +63,14 @@ it('OPS-8 tolerates a typo, and quotes the sentence that matches', () => {
 })
 
 it.each(['volumteers', 'volnteers', 'vollunteers', 'volutneers', 'vloumteers', 'volun'])(
-  'OPS-8 corrects or completes "%s" only if one typo explains it',
+  'OPS-8 corrects or completes "%s" only if it is close to a word of the manual',
   (word) => expect(search(word, 1)).toHaveLength(word === 'vloumteers' ? 0 : 1),
 )
 
 const findIn = (markdown: string, query: string) => createSearch({ page: `# Title\n${markdown}` })(query, 5)
 
-it.each([
-  ['overheating', 'Mind the temperature.'],
-  ['kick out', 'You can block it.'],
-  ['stole', 'After a theft.'],
-  ['doesn’t', 'It does not.'],
-])('OPS-8 the everyday words "%s" find "%s"', (query, text) => {
-  expect(findIn(`## A\nOther words.\n## B\n${text}`, query)).toMatchObject([{ target: 'page#b' }])
+it('OPS-8 finds "not" for a negated verb', () => {
+  expect(findIn('## A\nOther words.\n## B\nIt does not.', 'doesn’t')).toMatchObject([{ target: 'page#b' }])
 })
 
 it('OPS-8 ranks a section with every word before one with a common word in its heading', () => {

@@ -168,6 +168,8 @@ describe('askee invite and askee join', () => {
     const wrong: readonly [string, string][] = [
       ['https://example.org/?a', 'invitation/not-askee'],
       [link.slice(0, 300), 'invitation/damaged'],
+      // A mail program's own file, in quoted-printable.
+      [link.replace(/.{75}/g, '$&=\r\n'), 'invitation/damaged'],
       [
         `askee://join/1/${head}.${Buffer.from(forged).toString('base64url')}.${signature}`,
         'invitation/forged',

@@ -195,8 +195,8 @@ describe.skipIf(!isChromiumInstalled)(
           mimeType: 'text/plain',
           buffer: Buffer.from(content),
         })
-      await choose('%PDF-1.7')
-      await page.waitForSelector('text=format: PDF')
+      await choose('%PDF-1.7\0')
+      await page.waitForSelector('text=Askee cannot read this file')
       await choose(link.slice(0, -9))
       await page.waitForSelector('text=An address is mistyped or cut off')
       await saveScreenshot(page, 'join-cut-off')

@@ -139,7 +139,7 @@ export function explainError(error: unknown): readonly [what: string, next: stri
   const { faults } = messages.join
   // The invitation page has no messages for researchers.
   const formError = messages.formErrors?.[code]
-  if (formError !== undefined) return [formError, code === 'picture/format' ? messageOf(error) : '']
+  if (formError !== undefined) return [formError, '']
   const known = faults[code] ?? faults[code.replace('picture/', '')]
   return known && [known[0], known[1] || messageOf(error)]
 }

@@ -9,8 +9,9 @@ import {
   purposeSchema,
   TASK_KINDS,
 } from '@askee/consent/terms'
-import { AskeeError, fromBase64, fromUtf8, toBase64, utf8 } from '@askee/core'
+import { AskeeError, fromUtf8, utf8 } from '@askee/core'
 import { ed25519 } from '@noble/curves/ed25519.js'
+import { base64urlnopad } from '@scure/base'
 import { base58btc } from 'multiformats/bases/base58'
 import { z } from 'zod'
 
@@ -141,8 +142,5 @@ function jsonOf(segment: string): unknown {
 }
 
 function bytesOf(segment: string): Uint8Array {
-  const text = segment.replace(/-/g, '+').replace(/_/g, '/')
-  const bytes = orDamaged(() => fromBase64(text))
-  if (toBase64(bytes).replace(/=+$/, '') !== text || /[+/=]/.test(segment)) throw damaged()
-  return bytes
+  return orDamaged(() => base64urlnopad.decode(segment))
 }

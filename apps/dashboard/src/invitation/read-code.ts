@@ -1,7 +1,6 @@
 import { AskeeError } from '@askee/core'
-import { decodeCopiedFile, nameUnreadableFormat } from '@askee/core/copied-file'
 import { findPrefixed, searchCopiedText } from '@askee/core/copied-text'
-import { listPairingCodes } from '@askee/core/text'
+import { decodeText, listPairingCodes } from '@askee/core/text'
 
 /** Maximum size of an image file, the same as in `askee join`. */
 const MAX_PICTURE_BYTES = 32 * 1024 * 1024
@@ -29,9 +28,8 @@ export async function readCodeFile(file: Blob, isWanted = hasInvitation): Promis
   await assertPictureSize(file)
   const picture = await createImageBitmap(file).catch(async (cause: unknown) => {
     const bytes = new Uint8Array(await file.slice(0, MAX_TEXT_BYTES).arrayBuffer())
-    const format = nameUnreadableFormat(bytes)
-    if (format !== undefined) throw new AskeeError('picture/format', format, {}, { cause })
-    const text = decodeCopiedFile(bytes)
+    const text = decodeText(bytes)
+    if (text.includes('\0')) throw new AskeeError('picture/format', 'it is not text', {}, { cause })
     if (isWanted(text)) return text
     throw new AskeeError('picture/not-a-picture', 'the browser cannot read it', {}, { cause })
   })

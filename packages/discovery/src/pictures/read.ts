@@ -1,8 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import { inflateSync } from 'node:zlib'
-import { decodeCopiedFile, nameUnreadableFormat } from '@askee/core/copied-file'
 import { findAskeeCode, flattenPixels } from '@askee/core/pixels'
-import { detectEncoding } from '@askee/core/text'
+import { decodeText, detectEncoding } from '@askee/core/text'
 import jpeg from 'jpeg-js'
 import { PNG } from 'pngjs'
 import decodeQR from 'qr/decode.js'
@@ -43,11 +42,11 @@ export interface Pixels {
 export function readCopiedFile(bytes: Uint8Array): string {
   const pixels = decodePicture(bytes)
   if (pixels !== undefined) return codeIn(pixels)
-  const format = nameUnreadableFormat(bytes)
-  if (format === undefined) return decodeCopiedFile(bytes)
+  const text = decodeText(bytes)
+  if (!text.includes('\0')) return text
   throw invitationError(
     'invitation/not-a-picture',
-    `Askee cannot read ${format} files. Copy the code or link into a text file, or take a screenshot of its QR code (PNG or JPEG).`,
+    'Askee reads only plain text, PNG and JPEG. Copy the code or link into a text file, or take a screenshot of its QR code.',
   )
 }
 
