@@ -77,6 +77,12 @@ export const UNSUPPORTED: readonly Unsupported[] = [
   {
     calls: [],
     starts: [],
+    error: raw`Buffer dtype mismatch, expected '[\w ]{0,20}intp_t' but got 'long long'`,
+    advice: 'This compiled function needs 32-bit indices in a task. Pass a.astype(np.int32)',
+  },
+  {
+    calls: [],
+    starts: [],
     error: raw`ValueError: lam value too large`,
     advice: 'RandomState cannot draw beyond 2147483647 in a task. Use np.random.default_rng()',
   },

@@ -17,6 +17,8 @@ static const struct {
   Author author;
 } AUTHORS[] = {
     {".zip/numpy/", NUMPY},
+    /* It converts the array that receives the output. */
+    {".zip/scipy/ndimage/_ni_support", COMPILED_LIBRARY},
     {".zip/scipy/ndimage/", COMPUTING_LIBRARY},
     {".zip/scipy/signal/_signaltools", COMPUTING_LIBRARY},
     {".zip/scipy/sparse/_", COMPUTING_LIBRARY},
@@ -55,28 +57,37 @@ static Author author_of(Frame *frame) {
   return entry->author = path ? author_of_path(path) : RESEARCHER;
 }
 
+/* The interpreter puts frames without globals below a call from C, and below an `__init__`. */
+static int has_globals(Frame *frame) {
+  enum { OWNED_BY_INTERPRETER = 3 };
+  return frame->owner < OWNED_BY_INTERPRETER && (frame->function & ~1u) != (uintptr_t)none;
+}
+
 /* Returns the author of the innermost frame that is not NumPy's. */
 static Author author_outside_numpy(void) {
-  enum { OWNED_BY_INTERPRETER = 3 };
   for (Frame *frame = _PyEval_GetFrame(); frame; frame = frame->previous) {
-    Author author = frame->owner >= OWNED_BY_INTERPRETER ? NUMPY : author_of(frame);
+    Author author = has_globals(frame) ? author_of(frame) : NUMPY;
     if (author != NUMPY) return author;
   }
   return NUMPY;
 }
 
-/* Whether the researcher's code has the object on its stack. Cython has no frames, so the innermost frame alone proves nothing. */
-static int is_used_by_researcher(Object *object) {
-  Frame *frame = _PyEval_GetFrame();
-  if (author_of(frame) != RESEARCHER || !frame->stack_top) return 0;
-  for (uintptr_t *slot = frame->stack_top; slot-- > frame->slots;)
-    if ((*slot & ~1u) == (uintptr_t)object) return 1;
+/* Whether a frame's code is using the object. Cython has no frames, so being the innermost frame proves nothing. */
+static int is_on_stack(Frame *frame, Object *object) {
+  for (uintptr_t *slot = frame->stack_top; slot > frame->slots; slot--)
+    if ((slot[-1] & ~1u) == (uintptr_t)object) return 1;
   return 0;
 }
 
-/* Whether the researcher's code is calling this method of ndarray. `*method` caches its descriptor. */
-static int is_method_called_by_researcher(const char *name, Object **method) {
-  if (!array_methods) return 0;
-  if (!*method) *method = PyDict_GetItemString(array_methods, name);
-  return is_used_by_researcher(*method);
+static int is_used_by(Author author, Object *object) {
+  Frame *frame = _PyEval_GetFrame();
+  return frame && author_of(frame) == author && is_on_stack(frame, object);
 }
+
+/* Whether an author's own Python code is calling this method of ndarray, or this compiled function of NumPy. */
+#define IS_CALLED_BY(author, name)                                                  \
+  ({                                                                                \
+    static Object *callable;                                                        \
+    if (!callable && callables) callable = PyDict_GetItemString(callables, #name);  \
+    callable && is_used_by(author, callable);                                       \
+  })

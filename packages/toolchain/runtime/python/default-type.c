@@ -10,19 +10,29 @@ static int default_integer(void) {
 }
 
 static Object *convert(Object *(*converter)(VECTORCALL), VECTORCALL) {
-  Frame *outer = converting_frame, *frame = converting_frame = _PyEval_GetFrame();
+  Frame *outer = converting_frame;
+  converting_frame = _PyEval_GetFrame();
   Object *array = converter(FORWARDED);
   converting_frame = outer;
-  if (!array || !is_narrow_array(array) || author_of(frame) != COMPUTING_LIBRARY) return array;
-  Object *dtype = count > 1 ? args[1] : find_keyword("dtype", args, count, keywords);
-  return dtype && dtype != none ? array : widen_and_release(array);
+  return array;
 }
-#define CONVERTER(name) \
-  WRAP(Object *, name, VECTORCALL) { return convert(__real_##name, FORWARDED); }
-CONVERTER(array_array)
-CONVERTER(array_asarray)
-CONVERTER(array_asanyarray)
-CONVERTER(array_ascontiguousarray)
+
+static int has_dtype(Object *const *args, int count, Object *keywords) {
+  Object *dtype = count > 1 ? args[1] : find_keyword("dtype", args, count, keywords);
+  return dtype && dtype != none;
+}
+
+/* The data that enters a computing library is widened. */
+#define CONVERTER(name)                                                                                 \
+  WRAP(Object *, array_##name, VECTORCALL) {                                                            \
+    Object *array = convert(__real_array_##name, FORWARDED);                                            \
+    if (!array || !is_narrow_array(array) || has_dtype(args, count, keywords)) return array;            \
+    return IS_CALLED_BY(COMPUTING_LIBRARY, name) ? widen_and_release(array) : array;                    \
+  }
+CONVERTER(array)
+CONVERTER(asarray)
+CONVERTER(asanyarray)
+CONVERTER(ascontiguousarray)
 
 WRAP(Descr *, int_default_descriptor, Object *self) { return descr(default_integer()); }
 

@@ -34,6 +34,12 @@ def _patch_frames(names: Names) -> None:
     names["ndarray_to_mgr"] = _widen_first_argument(names["ndarray_to_mgr"])
 
 
+def _patch_promotion(names: Names) -> None:
+    """The narrow type equals int32, so this cache would return one for the other."""
+    promote = names["_maybe_promote_cached"]
+    names["_maybe_promote_cached"] = lambda dtype, value, key: promote(dtype, value, (key, dtype.type))
+
+
 def _patch_precisions(names: Names) -> None:
     """SciPy knows int64 only as "l", and would decompose a matrix of "q" in single precision."""
     names.get("_double_precision", []).append("q")
@@ -44,6 +50,7 @@ def _patch_precisions(names: Names) -> None:
 
 _PATCHES = {
     "pandas.core.construction": _patch_columns,
+    "pandas.core.dtypes.cast": _patch_promotion,
     "pandas.core.internals.construction": _patch_frames,
     "scipy.linalg._decomp_qz": _patch_precisions,
     "scipy.linalg._decomp_schur": _patch_precisions,

@@ -8,7 +8,7 @@ from numpy._core import multiarray, numerictypes  # type: ignore[attr-defined, i
 
 #: In the order of the variables in startup.c.
 OBJECTS_FOR_C = (
-    *(OverflowError, None, (), "__file__", dict(vars(multiarray.ndarray))),
+    *(OverflowError, None, (), "__file__", vars(multiarray) | vars(multiarray.ndarray)),
     *(multiarray.ndarray, int, bool, str, tuple, list, numerictypes.long),
 )
 #: Each of these names means its first type to a library, and its second to the researcher's code.
@@ -38,10 +38,14 @@ def _is_named_by_researcher(frame: FrameType, name: str) -> bool:
         return False
     from _opcode_metadata import opmap  # type: ignore[import-not-found]
 
-    instruction = frame.f_code.co_code[frame.f_lasti]
-    reads_name = instruction in (opmap["LOAD_ATTR"], opmap["IMPORT_FROM"]) and name in frame.f_code.co_names
-    imports_all = instruction == opmap["CALL_INTRINSIC_1"]
-    return bool(reads_name or imports_all)
+    code, at = frame.f_code.co_code, frame.f_lasti
+    instruction, argument = code[at], code[at + 1]
+    if code[at - 2] == opmap["EXTENDED_ARG"]:
+        argument += 256 * code[at - 1]
+    if instruction == opmap["LOAD_ATTR"]:
+        return frame.f_code.co_names[argument >> 1] == name
+    # The second is `from numpy import *`.
+    return instruction in (opmap["IMPORT_FROM"], opmap["CALL_INTRINSIC_1"])
 
 
 def finish_import() -> None:

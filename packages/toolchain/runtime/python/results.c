@@ -32,22 +32,16 @@ static Object *widen_result(Object *result, int may_be_view) {
 /* Nearly all of NumPy's public functions are called through this one. The highest bit of `count` is a flag. */
 WRAP(Object *, dispatcher_vectorcall, VECTORCALL) {
   Object *result = __real_dispatcher_vectorcall(FORWARDED);
-  if (!result || !contains_narrow(result) || !is_used_by_researcher(self)) return result;
+  if (!result || !contains_narrow(result) || !is_used_by(RESEARCHER, self)) return result;
   int may_be_view = 0;
   for (int i = 0; i < (count & INT32_MAX) + count_keywords(keywords); i++) may_be_view |= is_narrow_array(args[i]);
   return widen_result(result, may_be_view);
 }
 
-#define IS_CALLED_BY_RESEARCHER(name)                 \
-  ({                                                  \
-    static Object *method;                            \
-    is_method_called_by_researcher(#name, &method);   \
-  })
-
 #define INDEX_METHOD(name)                                                                 \
   WRAP(Object *, array_##name, VECTORCALL) {                                               \
     Object *result = __real_array_##name(FORWARDED);                                       \
-    return result && IS_CALLED_BY_RESEARCHER(name) ? widen_result(result, 0) : result;     \
+    return result && IS_CALLED_BY(RESEARCHER, name) ? widen_result(result, 0) : result;     \
   }
 INDEX_METHOD(argmax)
 INDEX_METHOD(argmin)
@@ -57,7 +51,7 @@ INDEX_METHOD(searchsorted)
 
 WRAP(Object *, array_nonzero, Object *self, Object *args) {
   Object *result = __real_array_nonzero(self, args);
-  return result && IS_CALLED_BY_RESEARCHER(nonzero) ? widen_result(result, 0) : result;
+  return result && IS_CALLED_BY(RESEARCHER, nonzero) ? widen_result(result, 0) : result;
 }
 
 /* The bytes of a narrow array are not those of the native one. */
@@ -68,7 +62,7 @@ static Object *refuse_bytes(void) {
 
 #define BYTES_METHOD(name)                                                                                \
   WRAP(Object *, array_##name, Object *self, Object *args, Object *keywords) {                            \
-    if (is_narrow_array(self) && IS_CALLED_BY_RESEARCHER(name)) return refuse_bytes();                    \
+    if (is_narrow_array(self) && IS_CALLED_BY(RESEARCHER, name)) return refuse_bytes();                    \
     return __real_array_##name(self, args, keywords);                                                     \
   }
 BYTES_METHOD(tobytes)
@@ -83,7 +77,7 @@ typedef struct {
 /* Hash functions and files ask for bytes without a format. */
 WRAP(int, array_getbuffer, Object *array, Buffer *buffer, int flags) {
   enum { WITH_FORMAT = 4 };
-  if (flags & WITH_FORMAT || !is_narrow_array(array) || !is_used_by_researcher(array))
+  if (flags & WITH_FORMAT || !is_narrow_array(array) || !is_used_by(RESEARCHER, array))
     return __real_array_getbuffer(array, buffer, flags);
   buffer->owner = refuse_bytes();
   return -1;
@@ -91,7 +85,7 @@ WRAP(int, array_getbuffer, Object *array, Buffer *buffer, int flags) {
 
 WRAP(Object *, array_view, VECTORCALL) {
   Object *view = __real_array_view(FORWARDED);
-  if (!view || !is_narrow_array(self) || is_narrow_array(view) || !IS_CALLED_BY_RESEARCHER(view)) return view;
+  if (!view || !is_narrow_array(self) || is_narrow_array(view) || !IS_CALLED_BY(RESEARCHER, view)) return view;
   release(view);
   return refuse_bytes();
 }

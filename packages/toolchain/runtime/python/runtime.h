@@ -16,17 +16,17 @@ typedef struct Type {
   const char *name;
 } Type;
 
-/* _PyInterpreterFrame */
+/* _PyInterpreterFrame. The lowest bit of `function` and of each slot is a tag. */
 typedef struct Frame {
   void *code;
   struct Frame *previous;
-  void *function;
+  uintptr_t function;
   Object *globals;
   void *builtins, *locals, *object, *instruction;
   uintptr_t *stack_top;
   uint16_t return_offset;
   char owner, visited;
-  /* The locals, followed by the stack. The lowest bit of each is a tag. */
+  /* The locals, followed by the stack. */
   uintptr_t slots[];
 } Frame;
 

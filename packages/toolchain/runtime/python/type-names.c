@@ -26,6 +26,6 @@ WRAP(Descr *, _convert_from_any, Object *object, int align) {
   if (found->number != LONG && found->number != ULONG) return found;
   /* NumPy's Python functions, such as np.ones, pass on the name that they were given. */
   int is_passed_on = author_of(_PyEval_GetFrame()) == NUMPY && author_outside_numpy() == RESEARCHER;
-  if (!needs_wide_long && !is_passed_on && !is_used_by_researcher(object)) return found;
+  if (!needs_wide_long && !is_passed_on && !is_used_by(RESEARCHER, object)) return found;
   return descr(found->number == LONG ? INT64 : UINT64);
 }
