@@ -77,7 +77,7 @@ export const UNSUPPORTED: readonly Unsupported[] = [
   {
     calls: [],
     starts: [],
-    error: raw`Buffer dtype mismatch, expected '[\w ]{0,20}intp_t' but got 'long long'`,
+    error: raw`Buffer dtype mismatch, expected '[\w ]{0,20}intp(?:tr)?_t' but got 'long long'`,
     advice: 'This compiled function needs 32-bit indices in a task. Pass a.astype(np.int32)',
   },
   {
