@@ -8,8 +8,8 @@ import { type CampaignId, type NodeId, silentLogger, systemRandom, type TaskId }
 import { benchmarkSize, VirtualTime } from '@askee/core/testing'
 import { MINUTE, SECOND } from '@askee/core/units'
 import { agentPaths, openSecrets } from '@askee/data-directory'
-import { openDatabase } from '@askee/store'
-import { createTrustStore, TRUST_MIGRATIONS } from '@askee/trust'
+import { openDatabase, TRUST_MIGRATIONS } from '@askee/store'
+import { createTrustStore } from '@askee/trust'
 import { createVolunteerRoster } from '../../apps/agent/src/features/volunteers/roster.ts'
 import { startAgentWithPretendCrowd } from '../fixtures/pretend-crowd.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
@@ -23,7 +23,7 @@ interface Cost {
 }
 
 /**
- * NET-7: the cost of the requests behind `askee volunteers`, `status`, `trust`, `campaigns` and their screens, with 10,000
+ * NET-7: the cost of the requests behind `askee volunteers`, `status`, `trust`, `jobs` and their screens, with 10,000
  * volunteers. The agent, its control socket and the client are real, and share this process. The volunteers are pretended.
  */
 export async function measureCrowdViews(log: ProgressLogger): Promise<BenchmarkResult[]> {

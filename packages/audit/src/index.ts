@@ -3,7 +3,6 @@
  * encrypted with its subject's key, so it can be erased without changing the tree.
  */
 
-export * from '../compat/index.ts'
 export {
   type Checkpoint,
   type Cosignature,
@@ -54,7 +53,6 @@ export {
 export { type LogStartStore, type LogStartStoreComponents, openLogStartStore } from './own/log-start-store.ts'
 export { type LogSealingComponents, sealLog } from './own/seals.ts'
 export { listRemovals, type RemovalSummary } from './removals/list.ts'
-export { AUDIT_MIGRATIONS } from './schema.ts'
 export { type VerificationFinding, type VerificationReport, verifyLog } from './verification.ts'
 export * from './witness/checkpointing.ts'
 export * from './witness/conflict-reporter.ts'
@@ -62,7 +60,6 @@ export * from './witness/conflict-store.ts'
 export { evidenceDigest, type ForkEvidence, verifyForkEvidence } from './witness/evidence.ts'
 export * from './witness/evidence-exchange.ts'
 export * from './witness/evidence-store.ts'
-export { WITNESS_MIGRATIONS } from './witness/migrations.ts'
 export * from './witness/rollback-detector.ts'
 export { createWitness, type Witness, type WitnessComponents, type WitnessInit } from './witness/witness.ts'
 export { WitnessedLogStore } from './witness/witnessed-logs.ts'

@@ -3,7 +3,6 @@
  * life cycle and history, spreads revocations across the mesh, and provides the gate that all work must pass.
  */
 
-export * from '../compat/index.ts'
 export type { ConsentErrorCode } from './errors.ts'
 export * from './gate.ts'
 export { type ConsentChoices, diffTerms, intersectTerms, type TermDifference } from './intersect.ts'
@@ -11,17 +10,10 @@ export type { ConsentHistory, HistoryEntry, HistoryEventType } from './life/hist
 export { type ConsentInventory, createConsentInventory, type ErasureResult } from './life/inventory.ts'
 export type { ConsentClause } from './life/lines.ts'
 export * from './life/manifest.ts'
-export { CONSENT_MIGRATIONS } from './life/migrations.ts'
 export type * from './life/registry.ts'
 export type { ConsentAction, ConsentEffect, ConsentPhase, ConsentState } from './life/state.ts'
 export { createTableAuditSink } from './life/table-audit-sink.ts'
-export {
-  digestOfConsentText,
-  digestWithoutRecords,
-  digestWithoutRecovery,
-  renderConsentText,
-  resolveAcceptedTextDigest,
-} from './life/text.ts'
+export { digestOfConsentText, renderConsentText } from './life/text.ts'
 export { createConsentRegistry } from './life/volunteer-registry.ts'
 export * from './revocation/exchange.ts'
 export * from './revocation/lookup.ts'
@@ -37,7 +29,7 @@ export {
   type TaskKind,
 } from './terms.ts'
 export type { ConsentClaims } from './token/claims.ts'
-export { type ConsentGrant, deriveNarrowerToken, grantConsent, type SignedConsent } from './token/grant.ts'
+export { type ConsentGrant, grantConsent, type SignedConsent } from './token/grant.ts'
 export { assertConsentCoversWork } from './token/scope.ts'
 export {
   type ExpectedTokenParties,

@@ -4,10 +4,9 @@ import { join } from 'node:path'
 import { silentLogger, systemRandom } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { closeWhenSynced, type Database, openDatabase } from '@askee/store'
+import { CONSENT_MIGRATIONS, closeWhenSynced, type Database, openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
-  CONSENT_MIGRATIONS,
   type ConsentRegistry,
   createConsentInventory,
   createConsentTopicRules,
@@ -162,8 +161,7 @@ describe('a consent database restored from a backup', () => {
       }
       if (where === 'a page') database.pragma('max_page_count = 100000')
       else database.exec('DROP TRIGGER full')
-      // Uses the deprecated name.
-      const suspended = registry.putBack(reason).map(({ id }) => id)
+      const suspended = registry.suspendAfterRestore(reason).map(({ id }) => id)
       expect(suspended.sort()).toEqual([...ids].sort())
       expect(registry.suspendAfterRestore(reason)).toEqual([])
       await registry.history.settled()

@@ -1,14 +1,12 @@
 import { randomBytes } from 'node:crypto'
 import { deflateSync } from 'node:zlib'
 import { VirtualTime } from '@askee/core/testing'
-import { openDatabase } from '@askee/store'
+import { CONSENT_MIGRATIONS, openDatabase } from '@askee/store'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
-  CONSENT_MIGRATIONS,
   createRevocationStore,
   createTokenVerifier,
-  deriveNarrowerToken,
   inspectToken,
   type RevocationStore,
 } from '../src/index.ts'
@@ -16,6 +14,7 @@ import { signCertificate, verifyCertificate } from '../src/revocation/certificat
 import { checkTokenStatus } from '../src/revocation/freshness.ts'
 import { signStatusList, verifyStatusList } from '../src/revocation/status-list.ts'
 import { createConsentTopicRules, REVOCATION_TOPIC } from '../src/revocation/topic.ts'
+import { deriveNarrowerToken } from '../src/testing/index.ts'
 import { signJws } from '../src/token/jws.ts'
 import {
   expectedParties,

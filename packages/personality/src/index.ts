@@ -1,6 +1,5 @@
 /** An agent's personality and relationships, and their recovery after a machine is lost. */
 
-export * from '../compat/index.ts'
 export * from './announcement.ts'
 export * from './announcer.ts'
 export {
@@ -39,4 +38,3 @@ export {
 export * from './relationship-fragment.ts'
 export type { PastInteraction } from './relationship-table.ts'
 export * from './relationships.ts'
-export { PERSONALITY_MIGRATIONS } from './schema.ts'

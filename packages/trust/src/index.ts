@@ -3,10 +3,8 @@
  * zones. The trust store persists this node's own observations.
  */
 
-export * from '../compat/index.ts'
-export { computeAnomalyScores, type ObserverReportMatrix, observersPerNode } from './anomaly-detection.ts'
 export type { CampaignTrustStore, TrustStore } from './api.ts'
-export { lowerMedianInPlace, MEDIAN_GROUP_SIZE, robustMedian } from './committees.ts'
+export { lowerMedianInPlace } from './committees.ts'
 export {
   createEmptyEvidence,
   decayEvidence,
@@ -49,7 +47,6 @@ export { type Report, verifyConflictingReports } from './reports/report.ts'
 export type { ReportStore } from './reports/report-store.ts'
 export * from './reputation.ts'
 export type { Restriction } from './restriction.ts'
-export { TRUST_MIGRATIONS } from './schema.ts'
 export {
   applyObservation,
   initialTrustState,

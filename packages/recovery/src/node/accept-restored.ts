@@ -1,7 +1,7 @@
 import { existsSync, rmSync, statSync } from 'node:fs'
 import { basename } from 'node:path'
-import { AUDIT_MIGRATIONS, createAuditLog, createLogHealthTracker, openLogStartStore } from '@askee/audit'
-import { CONSENT_MIGRATIONS, createConsentRegistry } from '@askee/consent'
+import { createAuditLog, createLogHealthTracker, openLogStartStore } from '@askee/audit'
+import { createConsentRegistry } from '@askee/consent'
 import {
   AskeeError,
   type AuditSink,
@@ -23,6 +23,8 @@ import {
 } from '@askee/data-directory'
 import { revokeKeysAfterRestore } from '@askee/keys'
 import {
+  AUDIT_MIGRATIONS,
+  CONSENT_MIGRATIONS,
   checkDatabase,
   createVault,
   type DatabaseEncryptionOptions,
