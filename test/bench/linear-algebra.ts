@@ -6,13 +6,9 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Fuel } from '@askee/core'
 import { benchmarkSize } from '@askee/core/testing'
-import { findRuntime } from '@askee/jobs'
 import { createPortableExecutor, type Executor } from '@askee/sandbox'
 import { checkFortranTools } from '@askee/toolchain'
-import { decodeProgramOutput, encodeProgramInput, type ProgramFile, prepareTask } from '@askee/wasi'
-import { instrument } from '@askee/wasm'
 import { BENCHMARK_COMPONENTS } from '../../packages/sandbox/bench/sample.ts'
 import { LAPACK } from '../../packages/toolchain/src/fortran/lapack.ts'
 import { libraryPrefix } from '../../packages/toolchain/src/recipe.ts'
@@ -20,9 +16,9 @@ import { ASKEE_BIN_PATH } from '../fixtures/askee.ts'
 import { installScientificPython } from '../fixtures/scientific-python.ts'
 import { type BenchmarkReport, type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
 import { median } from './statistics.ts'
+import { preparePython, prepareTimedTask, type Run } from './timed-task.ts'
 
 const SCRIPT = readFileSync(join(import.meta.dirname, 'linear-algebra.py'), 'utf8')
-const LIMITS = { fuel: (10n ** 14n) as Fuel, memoryBytes: 2 ** 30, outputBytes: 2 ** 20, wallTime: 600_000 }
 /** Each product's argument for the script, and how often a task repeats it. The last two numbers are the limit and the aim. */
 const PRODUCTS = [
   ['matrix product, `float64`', 'd', 32, 10, 7],
@@ -32,10 +28,6 @@ const PRODUCTS = [
   ['matrix times vector, `float64`', 'vector', 6000, 4, 1.7],
 ] as const
 const FORTRAN_PRODUCTS = { kernels: 24, reference: 6 }
-
-/** A result's checksum, and CPU seconds. */
-type Timing = readonly [value: number, seconds: number]
-type Run = (...args: string[]) => Promise<Timing>
 
 export async function measureLinearAlgebra(log: ProgressLogger, rounds: number): Promise<BenchmarkReport> {
   if (!checkFortranTools().some(({ command, remedy }) => command === 'askee fc' && remedy === null)) {
@@ -48,7 +40,7 @@ export async function measureLinearAlgebra(log: ProgressLogger, rounds: number):
   await executor.start()
   try {
     log('M-33: preparing Python and Fortran …')
-    const python = await preparePython(executor)
+    const python = await preparePython(executor, SCRIPT)
     const kernels = await prepareFortran(executor, folder)
     const reference = await prepareFortran(executor, folder, join(libraryPrefix(LAPACK), 'routines/dgemm.f'))
     return await measure({ python, kernels, reference }, log, rounds)
@@ -134,44 +126,11 @@ function assertClose(name: string, value: number, expected: number): void {
     throw new Error(`${name}: expected ${expected}, received ${value}`)
 }
 
-/** Python's short tasks run without checkpoints. */
-async function preparePython(executor: Executor): Promise<Run> {
-  const runtime = await findRuntime(undefined, { emit: () => {}, root: '.', usesStdio: true })
-  const files = runtime.library.map(({ path, source }) => ({
-    path: path.slice(1),
-    bytes: readFileSync(source),
-  }))
-  const run = await prepare(executor, runtime.module, false, files)
-  return (...args) => run(runtime.args[0] ?? '', '-c', SCRIPT, ...args)
-}
-
 /** @param sources routines that replace those of `-lblas` */
 async function prepareFortran(executor: Executor, folder: string, ...sources: string[]): Promise<Run> {
   const program = join(import.meta.dirname, 'linear-algebra.f90')
   const args = [ASKEE_BIN_PATH, 'fc', '-O2', '-fno-lto', program, ...sources, '-lblas', '-o', 'products.wasm']
   execFileSync(process.execPath, args, { cwd: folder })
-  const run = await prepare(executor, join(folder, 'products.wasm'), true)
+  const run = await prepareTimedTask(executor, join(folder, 'products.wasm'), true)
   return (...words) => run('products', ...words)
-}
-
-async function prepare(
-  executor: Executor,
-  path: string,
-  checkpoints: boolean,
-  files: readonly ProgramFile[] = [],
-): Promise<Run> {
-  const { memoryBytes } = LIMITS
-  const form = { memoryBytes, input: 'described', stack: 'deep', isKnownAdmissible: true } as const
-  const task = await prepareTask(readFileSync(path), form)
-  const module = instrument(task.module, { maxMemoryBytes: memoryBytes, checkpoints }).bytes
-  return async (...args) => {
-    const input = encodeProgramInput({ args, files, seed: new Uint8Array(8) })
-    const execution = await executor.execute({ module, input, limits: { ...LIMITS, processBytes: 2 ** 32 } })
-    const outcome = await execution.outcome
-    if (outcome.kind !== 'completed')
-      throw new Error(`expected a result, received ${JSON.stringify(outcome)}`)
-    const { exitCode, stdout, stderr } = decodeProgramOutput(outcome.result.output)
-    if (exitCode !== 0) throw new Error(`the task failed: ${Buffer.from(stderr)}`)
-    return [Number.parseFloat(Buffer.from(stdout).toString()), (await execution.usage()).cpuTime / 1000]
-  }
 }

@@ -25,6 +25,7 @@ import { describeSetup, formatMarkdownTable, writeFigures } from './documentatio
 import { measureFirstSimulation } from './first-minute.ts'
 import { measureFragmentStorage } from './fragments.ts'
 import { measureIdleTraffic } from './idle-traffic.ts'
+import { measureIntegers } from './integers.ts'
 import { measureInterruptions } from './interruptions.ts'
 import { measureLargeCheckpoint, measureLargeInput, measureLargeResult } from './large-data.ts'
 import { measureLargeInputs } from './large-inputs.ts'
@@ -135,6 +136,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-32': [(log) => measureLines(log, values.runs?.split(','))],
   'M-33': [(log) => measureLinearAlgebra(log, rounds)],
   'M-34': [(log) => measureIdleTraffic(log, positiveNumber('idle-minutes'))],
+  'WSM-13': [(log) => measureIntegers(log, rounds)],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'NET-8': [measureLargeResult, measureLargeInput, measureLargeCheckpoint],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],

@@ -1,6 +1,6 @@
 /** Python jobs that the last release has begun, on the real runtime. */
 import { spawn } from 'node:child_process'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ASKEE_BIN_PATH, type FinishedCommand, waitForCommandExit } from '../../fixtures/askee.ts'
@@ -15,9 +15,9 @@ import { buildReleasedVersion, releasedVersionSkipReason } from '../../fixtures/
 
 const FILES = {
   'helper.py': 'def square(n):\n    return n * n\n',
-  'script.py': `import multiprocessing, helper
+  'script.py': `import multiprocessing, sys, helper
 with multiprocessing.Pool(2) as pool:
-    print(sum(pool.map(helper.square, range(int(input())))))`,
+    print(sum(pool.map(helper.square, range(int(input())))), sys.maxsize > 2**32)`,
   'function.py': `import dataclasses, json, random, sys, askee, helper
 @dataclasses.dataclass
 class Model:
@@ -96,12 +96,17 @@ describe.skipIf(releasedVersionSkipReason() !== undefined)('after an update from
   }, 1_200_000)
   afterAll(() => mesh.stop())
 
-  it('OPS-7 an output folder of a Python script continues, and only new inputs are sent', async () => {
-    expect(await countSentTasks(() => runScript(ASKEE_BIN_PATH))).toBe(0)
+  it("WSM-13 a script's results are moved aside and computed again, but only once", async () => {
+    const read = (pattern: string): string[] =>
+      globSync(pattern, { cwd: project })
+        .sort()
+        .map((path) => readFileSync(join(project, path), 'utf8'))
+    const { stderr } = await runScript(ASKEE_BIN_PATH)
+    expect(stderr).toMatch(/moved .* and 1 more to .*had 32 bits/s)
+    expect(read('out/.askee-replaced-*/*.out')).toEqual(['5 False\n', '14 False\n'])
     writeFileSync(join(project, 'c.txt'), '5')
     expect(await countSentTasks(() => runScript(ASKEE_BIN_PATH))).toBe(1)
-    const outputs = ['a', 'b', 'c'].map((name) => readFileSync(join(project, `out/${name}.txt.out`), 'utf8'))
-    expect(outputs).toEqual(['5\n', '14\n', '30\n'])
+    expect(read('out/*.out')).toEqual(['5 True\n', '14 True\n', '30 True\n'])
   })
 
   it("OPS-7 CMP-24 the record of a function's job verifies, and gives its items and values", async () => {
@@ -125,11 +130,14 @@ describe.skipIf(releasedVersionSkipReason() !== undefined)('after an update from
     expect(stderr).not.toContain('another program')
   })
 
-  it("OPS-7 a function's job continues with its unseeded numbers, and only new items are sent", async () => {
-    const repeat = async () => expect(await runFunction(ASKEE_BIN_PATH, 4)).toEqual(firstRun)
+  it("WSM-13 a function's job stays readable, and its script says why it starts a new one", async () => {
+    const { stdout, stderr } = await run(ASKEE_BIN_PATH, 'python3', 'function.py', '4')
+    const secondRun = JSON.parse(stdout)
+    expect(stderr).toContain('had 32 bits in a task')
+    expect(secondRun.id).not.toBe(firstRun.id)
+    const repeat = async () => expect(await runFunction(ASKEE_BIN_PATH, 4)).toEqual(secondRun)
     expect(await countSentTasks(repeat)).toBe(0)
-    const extended = { id: firstRun.id, values: [...firstRun.values, [17, expect.any(Number)]] }
-    const extend = async () => expect(await runFunction(ASKEE_BIN_PATH, 5)).toEqual(extended)
-    expect(await countSentTasks(extend)).toBe(1)
+    const read = `import askee, json; print(json.dumps(askee.results("${firstRun.id}", data="../requester").values()))`
+    expect(JSON.parse((await run(ASKEE_BIN_PATH, 'python3', '-c', read)).stdout)).toEqual(firstRun.values)
   })
 })

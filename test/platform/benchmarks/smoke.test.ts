@@ -34,8 +34,8 @@ describe.skipIf(process.platform !== 'linux' || 'missing' in locateNativeBinarie
   { timeout: TIMEOUT_MS },
   () => {
     // Even one Python task needs the runtime, which is slow to download and prepare.
-    it('every benchmark of npm run bench except M-23 and M-26 ends without an error', () =>
-      expectSmokeRun('test/bench/main.ts', '--skip', 'M-23,M-26'))
+    it('every benchmark of npm run bench except M-23, M-26 and WSM-13 ends without an error', () =>
+      expectSmokeRun('test/bench/main.ts', '--skip', 'M-23,M-26,WSM-13'))
 
     it.each(STANDALONE)('%s ends without an error', (command) => expectSmokeRun(...command.split(' ')))
 
