@@ -1,6 +1,5 @@
-import { AUDIT_MIGRATIONS, type AuditLog, createAuditLog } from '@askee/audit'
+import { type AuditLog, createAuditLog } from '@askee/audit'
 import {
-  CONSENT_MIGRATIONS,
   type ConsentInventory,
   type ConsentRegistry,
   createConsentInventory,
@@ -10,6 +9,8 @@ import {
 } from '@askee/consent'
 import { type BlockStore, errorText } from '@askee/core'
 import {
+  AUDIT_MIGRATIONS,
+  CONSENT_MIGRATIONS,
   closeWhenSynced,
   createBlockStore,
   createVault,
