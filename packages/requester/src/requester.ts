@@ -128,8 +128,7 @@ class JournalingRequester implements Requester {
       run: this.#runCooperatively.bind(this),
       carryOut: this.#carryOut.bind(this),
     })
-    const { ctx, queue, database, journal, outputs, monitor } = this.#services
-    const { admissions, agreedCheckpoints } = this.#services
+    const { ctx, queue, database, journal, outputs, monitor, admissions, agreedCheckpoints } = this.#services
     // Volunteers may reconnect while the campaigns are being loaded.
     this.#cleanup.push(mesh.onPeer((peer, state) => monitor[state](peer)))
     for (const stored of journal.load()) {
