@@ -5,7 +5,7 @@ import { expect, it, vi } from 'vitest'
 import { PathDiagnosis } from '../src/reach/path-diagnosis.ts'
 import { randomNodeId } from './nodes.ts'
 
-it('NET-9 a released agent, which reports no failed upgrade, is not shown as connecting for ever', async () => {
+it('NET-9 a peer that reports no failed upgrade is not shown as connecting for ever', async () => {
   const [time, peer, setReason] = [new VirtualTime(), randomNodeId(), vi.fn()]
   const remoteAddr = multiaddr(`/p2p/${randomNodeId()}/p2p-circuit/p2p/${peer}`)
   const connection = {
