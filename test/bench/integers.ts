@@ -23,6 +23,7 @@ const WORK = [
   ['arithmetic on 200,000 default integers', 'integers', 3000, 1.6, 1],
   ['a lattice of 64 × 64 default integers', 'lattice', 25_000, 1.6, 1],
   ['indexing with 200,000 integers', 'indices', 3000, UNLIMITED, 1.5],
+  ['indexing 200,000 rows of a matrix', 'rows', 600, UNLIMITED, 1.5],
   ['indexing with 5 integers', 'few-indices', 1_500_000, UNLIMITED, 1.5],
 ] as const
 

@@ -131,6 +131,6 @@ async function prepareFortran(executor: Executor, folder: string, ...sources: st
   const program = join(import.meta.dirname, 'linear-algebra.f90')
   const args = [ASKEE_BIN_PATH, 'fc', '-O2', '-fno-lto', program, ...sources, '-lblas', '-o', 'products.wasm']
   execFileSync(process.execPath, args, { cwd: folder })
-  const run = await prepareTimedTask(executor, join(folder, 'products.wasm'), true)
+  const run = await prepareTimedTask(executor, readFileSync(join(folder, 'products.wasm')), true)
   return (...words) => run('products', ...words)
 }

@@ -4,7 +4,7 @@ import type { Fuel } from '@askee/core'
 import { findRuntime } from '@askee/jobs'
 import type { Executor } from '@askee/sandbox'
 import { decodeProgramOutput, encodeProgramInput, type ProgramFile, prepareTask } from '@askee/wasi'
-import { instrument } from '@askee/wasm'
+import { instrument, withoutLargePackages } from '@askee/wasm'
 
 const LIMITS = { fuel: (10n ** 14n) as Fuel, memoryBytes: 2 ** 30, outputBytes: 2 ** 20, wallTime: 600_000 }
 
@@ -22,19 +22,21 @@ export async function preparePython(executor: Executor, script: string, path?: s
     path: path.slice(1),
     bytes: readFileSync(source),
   }))
-  const run = await prepareTimedTask(executor, runtime.module, false, files)
+  // Jobs with only NumPy get the small form.
+  const module = withoutLargePackages(readFileSync(runtime.module), 1)
+  const run = await prepareTimedTask(executor, module, false, files)
   return (...args) => run(runtime.args[0] ?? '', '-c', script, ...args)
 }
 
 export async function prepareTimedTask(
   executor: Executor,
-  path: string,
+  program: Uint8Array,
   checkpoints: boolean,
   files: readonly ProgramFile[] = [],
 ): Promise<Run> {
   const { memoryBytes } = LIMITS
   const form = { memoryBytes, input: 'described', stack: 'deep', isKnownAdmissible: true } as const
-  const task = await prepareTask(readFileSync(path), form)
+  const task = await prepareTask(program, form)
   const module = instrument(task.module, { maxMemoryBytes: memoryBytes, checkpoints }).bytes
   return async (...args) => {
     const input = encodeProgramInput({ args, files, seed: new Uint8Array(8) })

@@ -28,6 +28,15 @@ def emit(**event):
     os.write(1, f"\x1e{json.dumps(event)}\n".encode())
 
 
+class Rational(float):
+    """Takes the place of a compiled type, without which some of NumPy's test files cannot be imported."""
+
+    dtype = importlib.import_module("numpy").dtype(float)
+
+    def __new__(cls, numerator=0, denominator=1):
+        return super().__new__(cls, numerator / denominator)
+
+
 class TestFinder:
     """Finds the test modules, which the runtime leaves out. Compiled helpers become mocks."""
 
@@ -39,7 +48,7 @@ class TestFinder:
         return PathFinder.find_spec(name, [f"{ROOT}/{name.rpartition('.')[0].replace('.', '/')}"])
 
     def create_module(self, spec):
-        return MagicMock(__spec__=spec, __path__=[], **dict.fromkeys(("rational", "rational2"), float))
+        return MagicMock(__spec__=spec, __path__=[], rational=Rational, rational2=Rational)
 
     def exec_module(self, module):
         pass

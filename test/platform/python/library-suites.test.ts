@@ -13,7 +13,7 @@ const REASONS: Readonly<Record<string, RegExp>> = {
   'expects the type code "l" for int64, or that two codes mean one type':
     /test_scalar_type.*'q'|test_dtype_identity/s,
   'compares the dtype of a narrow result with np.intp, which is int64 in its code':
-    /(?:test_count_func|TestPeakProminences::test_empty|test_svm\.py::test_oneclass) AssertionError/,
+    /(?:test_count_func|test_size_t|test_find_non_long_args\S+|TestPeakProminences::test_empty|test_svm\.py::test_oneclass) AssertionError/,
   'expects int32, because the platform has 32-bit addresses': /test_factorialx_negative_extend_zero_array/,
   'passes int64 to a compiled function that takes intp, and gets an error with the remedy':
     /expected '(?:const )?intp(?:tr)?_t' but got 'long long'|TestPeakWidths::test_warnings/,
@@ -21,7 +21,7 @@ const REASONS: Readonly<Record<string, RegExp>> = {
     /test_simple_pava|test_sparsetools\.py::test_upcast/,
   "chooses a ufunc's loop by the type code of np.intp": /TestRecurrence::\w+ TypeError: No loop matching/,
   'sees the native sys.maxsize or np.intp, and so tries a shape beyond 32 bits, which raises':
-    /test_big_indices|too large to be indexed by int32/,
+    /test_big_indices|test_create_invalid_string_errors|too large to be indexed by int32/,
 }
 
 const folder = mkdtempDisposableSync(join(tmpdir(), 'askee-suites-'))

@@ -9,31 +9,6 @@ Object *__wrap_PyArray_FromArray(Array *array, Descr *type, int flags) {
   return __real_PyArray_FromArray(array, type, flags);
 }
 
-/* npy_index_info */
-typedef struct {
-  Array *array;
-  int value, kind;
-} IndexPart;
-
-/* Indexing ignores errors in its buffered casts, and has its fast paths only for intp. So its arrays are converted first. */
-WRAP(int, prepare_index_noarray, int rank, int *shape, Object *index, IndexPart *parts, int *count, int *result_rank,
-     int *fancy_rank, int allows_bool, int is_flat) {
-  enum { FANCY = 16 };
-  int kinds = __real_prepare_index_noarray(rank, shape, index, parts, count, result_rank, fancy_rank, allows_bool, is_flat);
-  if (kinds < 0 || !(kinds & FANCY)) return kinds;
-  for (int i = 0; i < *count; i++) {
-    if (parts[i].kind != FANCY || parts[i].array->descr->number != INT64) continue;
-    Object *narrow = __real_PyArray_FromArray(parts[i].array, descr(LONG), FORCE_CAST | BASE_CLASS);
-    if (!narrow) {
-      for (int part = 0; part < *count; part++) release(parts[part].array);
-      return -1;
-    }
-    release(parts[i].array);
-    parts[i].array = (Array *)narrow;
-  }
-  return kinds;
-}
-
 /* The ufunc whose loops NumPy is searching. */
 static Ufunc *searched_ufunc;
 

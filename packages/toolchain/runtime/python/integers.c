@@ -15,6 +15,7 @@
 #include "type-names.c"
 #include "casting-rules.c"
 #include "cast-loops.c"
+#include "indexing.c"
 #include "checked-loops.c"
 #include "retry.c"
 #include "scalars.c"

@@ -9,7 +9,7 @@ from numpy._core import multiarray, numerictypes  # type: ignore[attr-defined, i
 #: In the order of the variables in startup.c.
 OBJECTS_FOR_C = (
     *(OverflowError, None, (), "__file__", vars(multiarray) | vars(multiarray.ndarray)),
-    *(multiarray.ndarray, int, bool, str, tuple, list, numerictypes.long),
+    *(multiarray.ndarray, int, bool, str, tuple, list, numerictypes.long, numerictypes.float64),
 )
 #: Each of these names means its first type to a library, and its second to the researcher's code.
 _BY_AUTHOR = {

@@ -6,7 +6,9 @@ static int is_replaceable(Object *result, int may_be_view) {
   return is_narrow_array(result) && result->references == 1 && !(may_be_view && ((Array *)result)->base);
 }
 
-static int contains_narrow(Object *result) {
+INLINE int contains_narrow(Object *result) {
+  if (result->type == array_type) return ((Array *)result)->descr->number == LONG;
+  if (result->type == float64_type) return 0;
   if (!is_instance(result, tuple_type)) return is_narrow(result);
   for (int i = 0; i < PyTuple_Size(result); i++)
     if (is_narrow(PyTuple_GetItem(result, i))) return 1;

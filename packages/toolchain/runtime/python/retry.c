@@ -42,7 +42,7 @@ static int widen_arguments(Arguments *wide, int operands, VECTORCALL) {
 }
 
 /* Returns the final result of a call whose first attempt gave `result`. Its positional outputs lie in the given range. */
-static Object *retry(Object *result, Object *(*function)(VECTORCALL), int first_output, int last_output, VECTORCALL) {
+__attribute__((noinline)) static Object *retry(Object *result, Object *(*function)(VECTORCALL), int first_output, int last_output, VECTORCALL) {
   has_raised = 0;
   if (!PyErr_Occurred()) return result;
   release(result);

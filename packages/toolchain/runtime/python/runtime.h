@@ -36,6 +36,8 @@ typedef struct {
   Type *scalar_type;
   char kind, code, byte_order, unused;
   int number;
+  uint64_t flags;
+  int size;
 } Descr;
 
 /* PyArrayObject_fields */
@@ -125,6 +127,7 @@ int PyArray_DescrConverter(Object *, Descr **);
 Descr *PyArray_DescrFromType(int);
 Object *PyArray_FromAny(Object *, Descr *, int, int, int, Object *);
 Object *__real_PyArray_FromArray(Array *, Descr *, int);
+Array *PyArray_NewFromDescr(Type *, Descr *, int, const int *, const int *, void *, int, Object *);
 Object *PyArray_Scalar(void *, Descr *, Object *);
 Object *PyArray_View(Object *, Descr *, Type *);
 

@@ -11,7 +11,7 @@ static Object *python_globals;
 
 /* Objects for which the module has no symbols. */
 static Object *overflow_error, *none, *empty_tuple, *file_key, *callables;
-static Type *array_type, *int_type, *bool_type, *str_type, *tuple_type, *list_type, *narrow_scalar_type;
+static Type *array_type, *int_type, *bool_type, *str_type, *tuple_type, *list_type, *narrow_scalar_type, *float64_type;
 
 static void *python_global(const char *name) { return PyDict_GetItemString(python_globals, name); }
 
@@ -25,8 +25,8 @@ WRAP(Object *, array_set_typeDict, Object *self, Object *args) {
   descr(ULONG)->scalar_type->name = "numpy.ulong";
   python_globals = PyDict_New();
   if (!python_globals || !PyRun_StringFlags(PYTHON_SOURCE, FILE_INPUT, python_globals, python_globals, NULL)) return NULL;
-  void *variables[] = {&overflow_error, &none,     &empty_tuple, &file_key,   &callables, &array_type,
-                       &int_type,       &bool_type, &str_type,    &tuple_type, &list_type,     &narrow_scalar_type};
+  void *variables[] = {&overflow_error, &none,     &empty_tuple, &file_key,  &callables,          &array_type,  &int_type,
+                       &bool_type,      &str_type, &tuple_type,  &list_type, &narrow_scalar_type, &float64_type};
   Object *values = python_global("OBJECTS_FOR_C");
   for (int i = 0; i < PyTuple_Size(values); i++) *(Object **)variables[i] = PyTuple_GetItem(values, i);
   return __real_array_set_typeDict(self, args);
