@@ -29,6 +29,8 @@ const IGNORED_FLAGS = new RegExp(
     'm(?:arch|tune|cpu|fpmath|fpu|float-abi|cmodel|branch-protection|macosx-version-min)=.*',
     'm(?:no-)?(?:32|64|mmx|s?sse.*|avx.*|fma|f16c|bmi2?|popcnt|lzcnt|aes|pclmul|cx16|omit-leaf-frame-pointer)',
     'f(?:no-)?(?:pic|PIC|pie|PIE|plt|common|openmp(?:=.*)?|lto(?:=.*)?|fat-lto-objects|stack-clash-protection|cf-protection.*)',
+    // Askee's own flag, which checks/emit.ts reads.
+    'fno-long-checks',
     // Optimizations that only gcc has.
     'f(?:no-)?(?:(?:tree|ipa|loop|graphite|sched|opt-info|vect-cost)\\b.*|predictive-commoning|aggressive-loop-optimizations)|mieee(?:-fp)?',
     '-?shared|dynamiclib|pthreads?|(?:no-)?pie|rdynamic|s|static(?:-.*)?|pg|arch|isysroot|stdlib=.*',

@@ -1,6 +1,6 @@
 /** One call of a compiler command, and how it runs clang. */
 import { spawnSync } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { AskeeError } from '@askee/core'
@@ -82,7 +82,7 @@ export async function runClang(
     ...options,
     ...(source === undefined ? [] : ['-x', language, source.path]),
   ]
-  const input = source?.path === '-' ? (report.stdin ?? readFileSync(0)) : ''
+  const input = source?.path === '-' ? report.stdin : ''
   for (;;) {
     const missing = RECIPES.filter((recipe) => !existsSync(libraryPrefix(recipe)))
     const { status, error, stdout, stderr } = spawnSync(zig.command, args, { input, maxBuffer: 1 << 30 })

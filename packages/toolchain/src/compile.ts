@@ -1,7 +1,9 @@
 /** The compiler commands: `askee cc`, `askee c++`, `askee f77` and `askee fc`. */
+import { readFileSync } from 'node:fs'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, parse, resolve, sep } from 'node:path'
+import { emitCheckedCode } from './checks/emit.ts'
 import {
   type CompilerCommandLine,
   isCxxSource,
@@ -44,7 +46,10 @@ export async function runCompiler(
   const commandLine = parseCommandLine(args)
   const zig = await findZig(report)
   const scratch = await mkdtemp(join(tmpdir(), 'askee-cc-'))
-  const compilation = { name, args, flags: commandLine.compilerFlags, zig, scratch, report }
+  // Clang reads a source more than once.
+  const readsStdin = commandLine.inputs.some((input) => typeof input !== 'string' && input.path === '-')
+  const output = readsStdin ? { ...report, stdin: report.stdin ?? readFileSync(0) } : report
+  const compilation = { name, args, flags: commandLine.compilerFlags, zig, scratch, report: output }
   try {
     await (commandLine.links ? compileAndLink : compileOnly)(compilation, commandLine)
     return 0
@@ -113,14 +118,22 @@ async function compileObject(
 ): Promise<void> {
   if (isFortranSource(source)) return compileFortran(compilation, source, object)
   const { name, args, flags, scratch } = compilation
+  const wantsCommon =
+    args.findLast((arg) => /^-f(?:no-)?common$/.test(arg)) === '-fcommon' && source.path.endsWith('.c')
+  const isCxx = isCxxSource(source, name === 'c++')
+  const isC = source.path.endsWith('.c') && !isCxx
+  const code = canHaveChecks(source, object)
+    ? await emitCheckedCode(compilation, source, object, wantsCommon ? ['-fcommon'] : [])
+    : undefined
+  const codeFlags = [...flags, ...quietFlags(compilation), ...(isCxx ? ['-fwasm-exceptions'] : [])]
   const clang = (...more: string[]) =>
-    runClangChecked(compilation, source, [...flags, ...more, '-c', '-o', object])
-  const wantsCommon = args.findLast((arg) => /^-f(?:no-)?common$/.test(arg)) === '-fcommon'
-  const isC = source.path.endsWith('.c') && !isCxxSource(source, name === 'c++')
-  if (wantsCommon && source.path.endsWith('.c')) {
+    code === undefined
+      ? runClangChecked(compilation, source, [...flags, ...more, '-c', '-o', object])
+      : runClang(compilation, code, [...codeFlags, ...more, '-c', '-o', object])
+  if (wantsCommon) {
     // The first compilation gives the warnings and the dependency file.
-    await clang()
-    await compileWithCommon(compilation, source, object, flags)
+    if (code === undefined) await clang()
+    await compileWithCommon(compilation, code ?? source, object, flags)
   } else if (withBitcode && isC && /\.(?:o|obj)$/.test(object) && !CONFIGURE_TEST.test(source.path)) {
     // The bitcode goes to the object's path, because clang derives the dependency file and its target from that.
     await clang('-flto')
@@ -131,6 +144,13 @@ async function compileObject(
     const { embedBitcode } = await import('./bitcode.ts')
     await embedBitcode(object, bitcode)
   } else await clang()
+}
+
+/** A configure test must see the target as it is. An object that goes to a device cannot be read back. */
+function canHaveChecks({ path, language }: SourceFile, object: string): boolean {
+  const isCOrCxx =
+    language === undefined ? !/\.[sS]$/.test(path) : /^c(?:\+\+|pp-output)?(?:-cpp-output)?$/.test(language)
+  return isCOrCxx && !CONFIGURE_TEST.test(path) && !/^(?:-$|\/dev\/(?!shm\/)|nul$)/i.test(object)
 }
 
 /** The flags for f2c's output. EQUIVALENCE aliases types, and old programs rely on overflow and on indexing past a declared bound. */

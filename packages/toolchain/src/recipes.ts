@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { copyFile, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { shellQuote } from '@askee/core'
+import { NO_LONG_CHECKS } from './checks/module.ts'
 import { LAPACK } from './fortran/lapack.ts'
 import { filesIn, RUNTIME, resolveCompilerFlags } from './libraries.ts'
 import { type LibraryRecipe, libraryPrefix } from './recipe.ts'
@@ -35,6 +36,8 @@ const ZLIB: LibraryRecipe = {
 }
 
 const CONFIGURE = './configure --disable-shared --disable-dependency-tracking'
+/** These libraries are written for a 32-bit `long` too, and some let it wrap on purpose. */
+const CFLAGS = `CFLAGS='-O2 ${NO_LONG_CHECKS}'`
 /** Debian's archives lack the manuals, so their folder gets a makefile that does nothing. */
 const SKIP_MANUAL = 'mkdir -p doc; echo all: > doc/Makefile.in'
 const MAKE = `make LIBTOOL=${shellQuote(`sh ${shellQuote(join(RUNTIME, 'libtool.sh'))}`)}`
@@ -56,7 +59,7 @@ export const GSL: LibraryRecipe = {
   libraries: { gsl: ['-lgslcblas'], gslcblas: [] },
   build: ({ shell }) =>
     shell(`${SKIP_MANUAL}
-      ${CONFIGURE} --prefix=${shellQuote(libraryPrefix(GSL))} CFLAGS=-O2
+      ${CONFIGURE} --prefix=${shellQuote(libraryPrefix(GSL))} ${CFLAGS}
       ${MAKE} bin_PROGRAMS=
       mkdir "$PREFIX/include/gsl"; cp gsl/*.h "$PREFIX/include/gsl"; cp gsl-config "$PREFIX"
       cp libgsl.la "$PREFIX/lib/libgsl.a"; cp cblas/libgslcblas.la "$PREFIX/lib/libgslcblas.a"`),
@@ -81,7 +84,7 @@ function defineFftw(suffix: '' | 'f'): LibraryRecipe {
     libraries: { [`fftw3${suffix}`]: [] },
     // The Fortran wrappers need only the names of the routines, and no Fortran compiler.
     build: ({ shell }) =>
-      shell(`${CONFIGURE} --disable-doc --disable-fortran ${suffix && '--enable-float'} CFLAGS=-O2
+      shell(`${CONFIGURE} --disable-doc --disable-fortran ${suffix && '--enable-float'} ${CFLAGS}
         printf '%s\\n' '#undef DISABLE_FORTRAN' '#define F77_FUNC(name, NAME) name##_' >> config.h
         for folder in kernel simd-support dft rdft reodft api; do ${MAKE} -C $folder; done
         ${MAKE} libfftw3${suffix}.la
@@ -111,10 +114,10 @@ const GMP: LibraryRecipe = {
   // --enable-cxx would build the C++ library, which C programs do not need.
   build: ({ shell }) =>
     shell(`${SKIP_MANUAL}
-      ${CONFIGURE} --disable-assembly M4=m4-not-needed CFLAGS=-O2
+      ${CONFIGURE} --disable-assembly M4=m4-not-needed ${CFLAGS}
       echo '${GMP_MULTIPLICATION}' >> config.h
       ${MAKE}
-      cd cxx; c++ -c -I.. -D__GMP_WITHIN_GMPXX *.cc; ar rcs "$PREFIX/lib/libgmpxx.a" *.o; cd ..
+      cd cxx; c++ -c ${NO_LONG_CHECKS} -I.. -D__GMP_WITHIN_GMPXX *.cc; ar rcs "$PREFIX/lib/libgmpxx.a" *.o; cd ..
       cp gmp.h gmpxx.h "$PREFIX/include"; cp libgmp.la "$PREFIX/lib/libgmp.a"`),
 }
 
