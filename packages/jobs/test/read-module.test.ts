@@ -59,7 +59,7 @@ describe('a module that the command line names', () => {
     [
       'two words.rs',
       'fn main() {}',
-      /rustc -O --target wasm32-wasip1 -o (['"])two words\.wasm\1 \1.*two words\.rs\1/,
+      /rustc -O --target wasm32-wasip1 -C overflow-checks=on -o (['"])two words\.wasm\1 \1.*two words\.rs\1/,
     ],
     ['native', Buffer.from('7f454c4602010100', 'hex'), /a native executable.*askee cc/],
     ['query.py', 'print(1)', /a script.*interpreter/],

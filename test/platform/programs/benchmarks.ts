@@ -152,7 +152,7 @@ const CLIQUER: ThirdPartyProgram = {
 const ZOPFLI: ThirdPartyProgram = {
   name: 'zopfli',
   buildCommand: ({ isNative }) =>
-    `cargo install zopfli --version 0.8.1 --locked --root .${isNative ? '' : ' --target wasm32-wasip1 && mv bin/zopfli.wasm bin/zopfli'}`,
+    `cargo install zopfli --version 0.8.1 --locked --root .${isNative ? '' : ' --target wasm32-wasip1 --config profile.release.overflow-checks=true && mv bin/zopfli.wasm bin/zopfli'}`,
   executable: 'bin/zopfli',
   job: (scale) => ({
     args: ['family.fasta'],

@@ -7,7 +7,7 @@ import { readFileArgument } from '../inputs/files.ts'
 export const TEMPLATE_BUILD_COMMANDS = {
   c: 'askee cc -O2 -o task.wasm task.c',
   cpp: 'askee c++ -O2 -o task.wasm task.cpp',
-  rust: 'rustc -O --target wasm32-wasip1 -o task.wasm task.rs',
+  rust: 'rustc -O --target wasm32-wasip1 -C overflow-checks=on -o task.wasm task.rs',
   go: 'GOOS=wasip1 GOARCH=wasm go build -o task.wasm task.go',
   assemblyscript: 'npx --yes --package assemblyscript asc task.ts -O3 --use abort= -o task.wasm',
 } as const
