@@ -336,6 +336,18 @@ describe('failed tasks of askee run', () => {
     expect(results()).toEqual({ 'a.out': '1', 'b.out': '2' })
   })
 
+  it('WSM-13 name an overflow that stopped a volunteer’s task, and say how to get a backtrace', async () => {
+    const { run, agent } = await createResearcherFixture({ a: '1', b: '2' })
+    const message =
+      'askee: a long overflowed in add (add.c:1). In a task, … build it with -fno-long-checks.\n'
+    agent.answer = () => ({ output: encodeOutputRecord(2, utf8(message)), trap: 'unreachable' })
+    const { code, notes } = await run(['a', 'b'])
+    expect(code).toBe(1)
+    expect(notes).toContain('b: a long overflowed in add (add.c:1)')
+    expect(notes).toMatch(/Use int64_t.*\nFor a backtrace, add: --local --task a\n/)
+    expect(notes).not.toContain('no memory left')
+  })
+
   it('CMP-9 do not affect other results if their output is malformed or their files cannot be written', async () => {
     const outputs = [
       Uint8Array.of(9, 0, 0, 0, 0),

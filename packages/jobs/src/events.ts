@@ -8,6 +8,7 @@ import { withFlags } from './phrase.ts'
 export type NoticeCode =
   | 'admission'
   | 'advice'
+  | 'backtrace'
   | 'agent-outdated'
   | 'agent-stopped'
   | 'ambiguous-path'

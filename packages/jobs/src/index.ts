@@ -10,6 +10,7 @@ export {
   formatTaskFailure,
   formatTaskList,
   formatUndecidedReasons,
+  isCrash,
 } from './campaign/advice.ts'
 export { collectCampaignResults } from './campaign/collect.ts'
 export { inputFromBytes, readInputs, type TaskInput } from './campaign/inputs.ts'

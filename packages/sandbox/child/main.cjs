@@ -18,6 +18,9 @@ const HOST_SHORTAGE = -2147483648
 /** With a lower memory limit, a runtime's spare pages leave no memory for caching shared data between tasks. */
 const MIN_MEMORY_FOR_CACHE = 512 * 1024 * 1024
 const MAX_FAULT_TEXT = 1000
+/** Must match src/messages.ts. */
+const BACKTRACE_SECTION = 'askee.backtrace'
+const MAX_BACKTRACE_FRAMES = 200
 const FAULTS = { engine: 0, hostMemory: 1, module: 2, badCheckpoint: 3 }
 
 class Fault extends Error {
@@ -153,6 +156,12 @@ function trapCode(error, exports) {
   return trap
 }
 
+/** Logs the indices of the functions on the stack of a trap, innermost first. */
+function logBacktrace(error) {
+  const indices = String(error.stack).match(/(?<=wasm-function\[)\d+/g) ?? []
+  pipes.write('log', Buffer.from([BACKTRACE_SECTION, ...indices].join(' ')))
+}
+
 /** @returns the bytes that the task has used, or null if it ended without a result */
 async function runTask(load) {
   const input = pipes.read('input')
@@ -163,8 +172,11 @@ async function runTask(load) {
   const host = createHost(task, run)
   let exports = null
   let error = null
+  let wantsBacktrace = false
   try {
     const module = compile(load)
+    wantsBacktrace = WebAssembly.Module.customSections(module, BACKTRACE_SECTION).length > 0
+    if (wantsBacktrace) Error.stackTraceLimit = MAX_BACKTRACE_FRAMES
     exports = instantiate(module, host)
     run.setExports(exports)
     host.setMemory(exports.memory)
@@ -184,6 +196,7 @@ async function runTask(load) {
   } catch (caught) {
     if (caught instanceof Fault) throw caught
     error = caught
+    if (wantsBacktrace) logBacktrace(error)
   }
   sendResult(run, host, trapCode(error, exports))
   return host.output().reduce((sum, piece) => sum + piece.length, input.length + releaseInstance(exports))

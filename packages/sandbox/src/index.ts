@@ -9,7 +9,7 @@ export { encodeTaskCheckpoint, extractCheckpointOutput, extractCheckpointState }
 export { type ChooseExecutorInit, chooseExecutor, type ExecutorPolicy } from './choose.ts'
 export * from './executor.ts'
 export { enforcesCpuLimit, listIsolatingLayers } from './layers.ts'
-export { MAX_OUTPUT_BYTES } from './messages.ts'
+export { BACKTRACE_SECTION, MAX_OUTPUT_BYTES } from './messages.ts'
 export type { CompiledModuleCacheInit } from './native/compiled-cache.ts'
 export * from './native/executor.ts'
 export { locateNativeBinaries, type NativeBinaries } from './native/locate.ts'

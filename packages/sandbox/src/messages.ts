@@ -12,6 +12,11 @@ const MAX_STATE_BYTES = 4095 * 1024 * 1024
 const MAX_LOG_LINE_BYTES = 4096
 /** Maximum bytes that one task may log: enough for debugging, too little to fill a disk. */
 export const MAX_LOG_BYTES = 64 * 1024
+/**
+ * If a module has a custom section of this name, the V8 runner logs a line after a trap: this name, and the indices of the
+ * functions on the stack, innermost first. `instrument` drops such a section, so only its caller can add one.
+ */
+export const BACKTRACE_SECTION = 'askee.backtrace'
 /** Minimum bytes charged for a log line, so that a task cannot flood the log with empty lines. */
 export const MIN_BYTES_CHARGED_PER_LOG_LINE = 16
 const HELLO_BYTES = 4096

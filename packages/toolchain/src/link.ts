@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type FiberPlan, repairCallSignatures, withFibers, withLauncher } from '@askee/wasm'
+import { type FiberPlan, repairCallSignatures, withFibers, withLauncher, withNamesOf } from '@askee/wasm'
 import { extractBitcode, replaceObjectsWithBitcode } from './bitcode.ts'
 import { refuseStructureResults } from './fortran/interop.ts'
 import { addFortranLibraries } from './fortran/on-demand.ts'
@@ -206,7 +206,7 @@ export async function linkProgram(
       repaired.unrepaired,
       'Such calls will trap, because they were compiled with a missing or wrong declaration.',
     )
-    module = repaired.module
+    module = withNamesOf(repaired.module, module)
   } else if (wantsLto && bitcode.length > 1) {
     // Only without mismatches: the optimizer would turn such calls into traps that cannot be repaired. It also sees
     // mismatches that the first link cannot, such as `char` for `int`.
@@ -217,7 +217,7 @@ export async function linkProgram(
       module = extractBitcode(optimized).module
     else report.note(`askee: note: ${output} was linked without link-time optimization, and may run slower.`)
   }
-  if (hasThreads) module = withFibers(module, FIBERS)
+  if (hasThreads) module = withNamesOf(withFibers(module, FIBERS), module)
   await writeFile(output, process.env.ASKEE_BUILD_RUN ? withLauncher(module) : module, { mode: 0o777 })
   return true
 }

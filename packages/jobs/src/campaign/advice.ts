@@ -63,6 +63,12 @@ function trapExplanations(context: FailureAdviceContext): Record<TrapCode, Phras
   }
 }
 
+/** Whether a task's failure is a trap that has a place in the program, unlike one at a limit. */
+export function isCrash(failure: string | null | undefined): boolean {
+  const isLimit = failure === 'out-of-fuel' || failure === 'output-too-large'
+  return !isLimit && Object.hasOwn(trapExplanations({}), failure ?? '')
+}
+
 /** Explains the traps, with one phrase for each distinct trap code. */
 export function listTrapAdvice(traps: readonly (string | null)[], context: FailureAdviceContext): Phrase[] {
   const known = Object.entries(trapExplanations(context))

@@ -16,6 +16,7 @@ import {
   type TaskOutcome,
   writeOutcome,
 } from './outputs.ts'
+import { findOverflow, type Overflow } from './overflow.ts'
 import type { RunRecord, RunRecordEntry } from './record.ts'
 import { describeWritten } from './verify.ts'
 
@@ -42,6 +43,8 @@ export class ResultCollector {
   outOfFuelAfter: number | undefined
   /** Whether any failed program reported that it ran out of memory. */
   lackedMemory = false
+  /** The tasks that the check for an overflow has stopped, by name. */
+  readonly overflows = new Map<string, Overflow>()
   /** The output of the first task that failed, other than for lack of a Python package. */
   firstFailure: TaskOutcome['output'] | undefined
 
@@ -170,6 +173,8 @@ export class ResultCollector {
     const { outputDir, okExit } = this.#plan.options
     if (ignoreAcceptedExitCode(describeFailure(ending), okExit) !== null) {
       this.lackedMemory ||= isOutOfMemoryFailure(ending)
+      const overflow = findOverflow(ending)
+      if (overflow !== undefined) this.overflows.set(name, overflow)
       if (ending.output.exitCode !== OMITTED_PACKAGE_EXIT_CODE) this.firstFailure ??= ending.output
     }
     if (outputDir !== undefined) return writeOutcome(outputDir, name, ending, okExit)

@@ -14,6 +14,7 @@ import { type RunOptions, selectAssuranceLevel } from '../options.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import { prepareModule } from '../program/prepare.ts'
 import { usesSmallRuntime } from '../python/packages.ts'
+import { isDefaultRuntime } from '../python/runtime.ts'
 import { RunRecord } from '../results/record.ts'
 import { type MeshRunPlan, runOnMesh } from './mesh.ts'
 
@@ -30,8 +31,9 @@ export async function runJobLocally(job: PlannedJob, signal?: AbortSignal): Prom
   const prepareWhole = usesSmallRuntime(omitted)
     ? async () => (await prepare({ ...job, omitted: [] }, job.options, prepared.limits)).task
     : undefined
+  const compiled = isDefaultRuntime(job.source.path) ? undefined : job.source.module
   const exitCode = await runLocally(
-    { ...prepared, prepareWhole, nativeCheck, shared, keyedShared, isObserved, signal },
+    { ...prepared, prepareWhole, compiled, nativeCheck, shared, keyedShared, isObserved, signal },
     job.invocation,
     job.definitions,
     job.context,

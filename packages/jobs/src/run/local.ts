@@ -10,7 +10,7 @@ import {
   extractCheckpointOutput,
 } from '@askee/sandbox'
 import type { PreparedTask } from '@askee/wasi'
-import { adviseOnMemory, adviseOnTime, listTrapAdvice } from '../campaign/advice.ts'
+import { adviseOnMemory, adviseOnTime, isCrash, listTrapAdvice } from '../campaign/advice.ts'
 import { MAX_TASK_TIME } from '../campaign/limits.ts'
 import { usageError } from '../errors.ts'
 import { type Emit, type JobContext, type JobNotice, note, warning, withProgress } from '../events.ts'
@@ -41,9 +41,11 @@ import {
   type TaskOutcome,
   writeOutcome,
 } from '../results/outputs.ts'
+import { findOverflow } from '../results/overflow.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
 import { type ResultsTableRow, writeResultsTable } from '../results/table.ts'
 import { findDifferingFile, isResultLost } from '../results/verify.ts'
+import { reportBacktrace } from './backtrace.ts'
 import { withExecutor } from './executor.ts'
 import type { MeshRunPlan } from './mesh.ts'
 
@@ -63,6 +65,8 @@ interface LocalPlan
   > {
   /** Present if `task` is the small form of the Python runtime. */
   readonly prepareWhole: (() => Promise<PreparedTask>) | undefined
+  /** The compiler's output, for a backtrace. The default Python runtime has none to give. */
+  readonly compiled: Uint8Array | undefined
   readonly signal: AbortSignal | undefined
 }
 
@@ -108,6 +112,7 @@ export async function runLocally(
   const hasOtherResults = verified.some((isVerified, i) => isVerified && outcomes[i] === undefined)
   let exitCode = 0
   let failures = 0
+  let { compiled } = plan
   const saveFiles = createFileSaver(context)
   const { nativeCheck } = plan
   nativeCheck.start(chosen, plan, ({ number }) => names[number - 1] ?? '')
@@ -164,6 +169,13 @@ export async function runLocally(
         if (failure !== OUT_OF_TIME) nativeCheck.offerFailure(job, name, failure ?? '')
         exitCode ||= output.exitCode || 1
         failures++
+      }
+      if (compiled !== undefined && isCrash(result.ending.trap)) {
+        const { task, limits, shared, signal } = plan
+        const request = { module: task.module, input, limits, ...(shared && { shared }) }
+        await reportBacktrace(compiled, request, result.cpuTimeMs, signal, emit)
+        // One is enough to start with, and each takes another run.
+        compiled = undefined
       }
     }
   })
@@ -222,8 +234,12 @@ function report(
   emitOutput(ending, emit)
   if (failure !== describeFailure(ending)) emit(note('task-failed', failure ?? ''))
   if (ending.trap === OUT_OF_TIME) emit(note('task-failed', formatTimeout(limits)))
-  for (const line of listTrapAdvice([ending.trap], { limits, cpuTimeMs, hasDeepStack: true }))
-    emit(note('advice', line))
+  const overflow = findOverflow(ending)
+  const advice =
+    overflow === undefined
+      ? listTrapAdvice([ending.trap], { limits, cpuTimeMs, hasDeepStack: true })
+      : [overflow.advice]
+  for (const line of advice) emit(note('advice', line))
   const isSuccess = ignoreAcceptedExitCode(failure, okExit) === null
   if (!isSuccess && !hasTraceback(ending.output.stderr))
     for (const line of suggestOkExitOption([failure], okExit)) emit(note('advice', line))

@@ -1,8 +1,9 @@
 /** The notices at the end of a run on the mesh: failures, advice and the summary. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { shellQuote } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
-import { adviseOnMemory, explainTraps } from '../campaign/advice.ts'
+import { adviseOnMemory, explainTraps, isCrash } from '../campaign/advice.ts'
 import type { CampaignPlan } from '../campaign/send.ts'
 import { type Emit, note, warning } from '../events.ts'
 import type { RunOptions } from '../options.ts'
@@ -27,20 +28,27 @@ interface EndedRun {
 /** Emits the failed tasks with advice, and the results that were modified on disk. */
 export function reportProblems(
   run: EndedRun,
-  plan: CampaignPlan & { readonly options: RunOptions },
-  { outOfFuelAfter, lackedMemory, firstFailure }: ResultCollector,
+  plan: CampaignPlan & { readonly options: RunOptions; readonly isObserved: boolean | undefined },
+  { outOfFuelAfter, lackedMemory, firstFailure, overflows }: ResultCollector,
   emit: Emit,
 ): void {
   const { ended } = run
   const { limits, work, options } = plan
   const failed = ended.filter(({ failure }) => typeof failure === 'string')
   for (const { name, failure } of failed.slice(0, MAX_LISTED))
-    emit(note('task-failed', `${escapeTerminalText(name)}: ${failure}`))
+    emit(note('task-failed', `${escapeTerminalText(name)}: ${overflows.get(name)?.cause ?? failure}`))
   if (failed.length > MAX_LISTED)
     emit(note('task-failed', `… and ${failed.length - MAX_LISTED} more that failed`))
   const context = { limits, invited: work.invited, cpuTimeMs: outOfFuelAfter }
-  const failures = failed.map(({ failure }) => failure ?? null)
+  const failures = failed.filter(({ name }) => !overflows.has(name)).map(({ failure }) => failure ?? null)
+  for (const line of new Set(overflows.values().map(({ advice }) => advice))) emit(note('advice', line))
   for (const line of explainTraps(failures, { ...context, hasDeepStack: true })) emit(note('advice', line))
+  // Only Python's tasks are observed, and they have no backtrace.
+  const crashed = plan.isObserved ? undefined : failed.find(({ failure }) => isCrash(failure))
+  if (crashed !== undefined)
+    emit(
+      note('advice', `For a backtrace, add: --local --task ${shellQuote(escapeTerminalText(crashed.name))}`),
+    )
   if (lackedMemory)
     emit(note('advice', phrase`The program reports a lack of memory. ${adviseOnMemory(context)}`))
   const paths = firstFailure && adviseOnAbsolutePaths(firstFailure, plan.task.module, options.absoluteFiles)

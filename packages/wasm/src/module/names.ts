@@ -1,5 +1,5 @@
 import { ByteReader } from '../binary/reader.ts'
-import { iterateSections } from '../binary/sections.ts'
+import { iterateSections, withSections } from '../binary/sections.ts'
 import { SECTION_ID } from './model.ts'
 
 const FUNCTION_NAMES = 1
@@ -17,4 +17,13 @@ export function* iterateFunctionNames(module: Uint8Array): Generator<{ name: str
       yield { name: reader.name(end - start), index }
     }
   }
+}
+
+/** Gives a rewritten module the name section of its original. The functions must have kept their indices. */
+export function withNamesOf(module: Uint8Array, original: Uint8Array): Uint8Array {
+  const names = iterateSections(original).filter(
+    ({ id, start, end }) =>
+      id === SECTION_ID.custom && new ByteReader(original, start, end).name(end - start) === 'name',
+  )
+  return withSections(module, new Map(), [...names.map(({ offset, end }) => original.subarray(offset, end))])
 }

@@ -7,6 +7,7 @@ import {
   formatUndecidedReasons,
   type ItemResult,
   ignoreAcceptedExitCode,
+  isCrash,
   isFunctionJob,
   type JobPart,
   type RunRecord,
@@ -175,6 +176,11 @@ export function printTotals(
       escapeTerminalText(
         `To see a task's error output: askee results ${shellQuote(word)} --stderr ${shellQuote(failed[0].name)}`,
       ) + extractAgentOptions(process.argv),
+    )
+  const crashed = noun === 'task' ? failed.find(({ error }) => isCrash(error)) : undefined
+  if (crashed !== undefined)
+    printNote(
+      `For a backtrace of a compiled program, repeat its askee run with: --local --task ${escapeTerminalText(shellQuote(crashed.name))}`,
     )
 }
 
