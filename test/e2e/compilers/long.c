@@ -93,6 +93,7 @@ void right(void) {
   unsigned long count = 3, total = 0;
   while (count--) total += strlen("") - one + 2;
   total += -one; SHOW(total); SHOW((long)count); SHOW(total & ~0UL << one);
+  srand48(word); SHOW(lrand48()); srand48(large); SHOW(lrand48()); srand48((long)large); SHOW(lrand48());
   static char buffer[64];
   SHOW((((uintptr_t)&buffer[3] + 15) & ~(uintptr_t)15) % 16); SHOW((long)&buffer[9] - (long)&buffer[2]);
   SHOW((long long)((unsigned long)&buffer[9] + one - (unsigned long)&buffer[2]));

@@ -1,4 +1,5 @@
 /** Checks explicit casts from 64 bits to `long`. No sanitizer marks them, so the source must show the type of a truncation. */
+import { isSeed } from './masks.ts'
 import type { TextModule } from './module.ts'
 import { DOES_NOT_FIT } from './operations.ts'
 import type { Sources } from './sources.ts'
@@ -29,7 +30,7 @@ export function checkCasts(module: TextModule, sources: Sources, longNames: Read
     // In C the instruction has the location of the cast, and in C++ that of the operand.
     const offset = sources.offsetOf(at)
     const cast = casts.findLast(([start, end]) => start <= offset && offset < end)
-    if (cast === undefined) continue
+    if (cast === undefined || isSeed(module, index + 1, result as string)) continue
     // A value that the operand itself uses comes from another conversion, as in `(long)(x + (int)y)`.
     const use = module.locate(findUse(module, index, result as string))
     const useOffset = use?.file === at.file ? sources.offsetOf(use) : -1

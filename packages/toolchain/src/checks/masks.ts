@@ -26,3 +26,8 @@ export function isMasked(module: TextModule, index: number, value: string): bool
   }
   return false
 }
+
+/** Whether this line passes `value` to `srand48`, which uses only 32 bits of its `long`. */
+export function isSeed(module: TextModule, index: number, value: string): boolean {
+  return /@srand48(?:_r)?\(i32 (?:noundef )?([^,)]+)/.exec(module.original(index))?.[1] === value
+}

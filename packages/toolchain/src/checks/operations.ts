@@ -1,5 +1,5 @@
 /** Checks arithmetic, shifts and implicit conversions of `long` and `unsigned long`, and removes the sanitizers' other checks. */
-import { hasWordMask, isMasked } from './masks.ts'
+import { hasWordMask, isMasked, isSeed } from './masks.ts'
 import type { SourceLocation, TextModule } from './module.ts'
 import {
   type Check,
@@ -69,7 +69,8 @@ export class OperationChecker {
       canonical === 'unsigned long' && !SIZE_TYPES.test(name) && isOwnCode && !this.#hasWordMask
     if (handler === 'shift_out_of_bounds') return this.#checkShift(check, at, checksUnsigned)
     if (handler === 'implicit_conversion') {
-      if (canonical === 'long' && type.canonical === 'unsigned int')
+      if (isSeed(this.#module, check.next, check.second.value)) removeCheck(this.#module, check)
+      else if (canonical === 'long' && type.canonical === 'unsigned int')
         keepCheck(this.#module, check, DOES_NOT_FIT)
       else this.#checkConversion(check, checksUnsigned)
     } else if (handler === 'float_cast_overflow') {
