@@ -25,7 +25,7 @@ export interface CType {
   readonly isSigned: boolean
 }
 
-export interface Operand {
+interface Operand {
   /** The type in LLVM, such as `i64`. */
   readonly type: string
   readonly value: string

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import type { SourceLocation } from './module.ts'
 
-export interface SourceText {
+interface SourceText {
   /** One character for each byte, because clang's columns count bytes. */
   readonly text: string
   readonly lineStarts: readonly number[]
