@@ -193,7 +193,7 @@ describe('the consent state machine', () => {
     expect(transitionConsent(invited, grant).effects).toMatchObject([
       { type: 'reject', code: 'consent/unreviewed' },
     ])
-    const shown = { terms: SAMPLE_CONSENT_TERMS, textDigest: digest('c') }
+    const shown = { terms: SAMPLE_CONSENT_TERMS, textDigest: digest('c'), clauses: [] }
     const reviewed = transitionConsent(invited, { type: 'Review', now: 1, shown }).state
     expect(transitionConsent(reviewed, grant).effects).toMatchObject([
       { type: 'reject', code: 'consent/text' },

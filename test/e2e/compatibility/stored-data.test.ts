@@ -9,7 +9,7 @@ import { DAY, MINUTE } from '@askee/core/units'
 import { agentPaths, openSecrets } from '@askee/data-directory'
 import { CONSENT_MIGRATIONS, openDatabase } from '@askee/store'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { raiseSandboxPriority } from '../../../packages/sandbox/test/support/sandbox-priority.ts'
+import { raiseNestedSandboxPriority } from '../../../packages/sandbox/test/support/sandbox-priority.ts'
 import { ASKEE_BIN_PATH, type FinishedCommand, waitForCommandExit } from '../../fixtures/askee.ts'
 import { AgentMeshFixture, type HostedAgent, PORTABLE_AND_SILENT } from '../../fixtures/mesh.ts'
 import {
@@ -187,7 +187,7 @@ async function killEachMigration(data: StoredData, name: string): Promise<number
 }
 
 // At idle priority, tasks would hardly advance beside other tests.
-beforeAll(() => raiseSandboxPriority(process.pid))
+beforeAll(() => raiseNestedSandboxPriority())
 
 describe.each(FORMATS)('format %i', (format) => {
   it('STO-2 CMP-2 CON-3 opens whole, and its unfinished work continues', () =>

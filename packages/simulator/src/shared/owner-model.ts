@@ -61,7 +61,7 @@ const INVITED = transitionConsent(
     asked: { manifest: TEXT, terms: TERMS, until: Number.MAX_SAFE_INTEGER },
   },
 ).state
-const shown = { terms: TERMS, textDigest: TEXT }
+const shown = { terms: TERMS, textDigest: TEXT, clauses: [] }
 const SHOWN = transitionConsent(INVITED, { type: 'Review', now: START_TIME, shown }).state
 
 /** Grants a consent, usually for a month and sometimes for less than an hour. */
