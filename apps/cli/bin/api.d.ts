@@ -184,7 +184,6 @@ export interface RecordListing {
   readonly tasks: number
   /** The key to publish with the record. */
   readonly signer: string
-  /** Empty if the agent runs Askee 0.6.0. */
   readonly contents: readonly RecordContent[]
   /** The programs, functions and files of which the results used more than one version. */
   readonly severalVersions: readonly { readonly name: string; readonly count: number }[]

@@ -77,7 +77,7 @@ function expandHome(path: string, isErasing: boolean): string {
   if (prefix === undefined || home === undefined) return path
   const expanded = home + path.slice(prefix.length)
   if (!existsSync(path)) return expanded
-  // Earlier versions created a folder named `~`, which may hold keys or results.
+  // A folder that is literally named `~` may hold keys or results.
   const [inHome, literal] = [escapeTerminalText(expanded), escapeTerminalText(resolve(path))]
   if (!existsSync(expanded)) {
     printNote(`warning: using ${literal}, because ${inHome} does not exist`)
@@ -88,7 +88,7 @@ function expandHome(path: string, isErasing: boolean): string {
     throw usageError(
       `both ${inHome} and ${literal} exist: name one by its full path. Nothing was ended or deleted.`,
     )
-  printNote(`warning: using ${inHome}. Earlier versions used ${literal}, which also exists`)
+  printNote(`warning: using ${inHome}, although ${literal} also exists`)
   return expanded
 }
 

@@ -1,7 +1,6 @@
 import type { AlarmView } from '@askee/client'
-import { AskeeError } from '@askee/core'
 import { expect, it } from 'vitest'
-import { formatAlarms, formatOutcome, listAlarms } from '../src/commands/alarms/format.ts'
+import { formatAlarms, formatOutcome } from '../src/commands/alarms/format.ts'
 
 const ALARM: AlarmView = {
   id: 'project-impostor-12D3KooWabcdefgh',
@@ -19,12 +18,6 @@ it('BEH-7 prints a peer’s name and evidence without control characters', () =>
 
 it('BEH-7 prints the first alarms, and counts the rest', () => {
   expect(formatAlarms(Array(7).fill(ALARM)).at(-1)).toBe('ALARM     and 2 more: askee alarms')
-})
-
-it('BEH-7 treats an agent without the list as having no alarms, but reports other failures', async () => {
-  const failing = (code: string) => ({ alarms: () => Promise.reject(new AskeeError(code, '')) })
-  expect(await listAlarms(failing('control/not-found'))).toEqual([])
-  await expect(listAlarms(failing('control/internal'))).rejects.toThrow()
 })
 
 const OWN: AlarmView = { ...ALARM, id: 'own-identity-12D3KooWabcdefgh', kind: 'own-identity' }

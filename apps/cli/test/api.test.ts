@@ -87,7 +87,7 @@ describe('the TypeScript API', { timeout: 120_000 }, () => {
     [{ name: 'one', names: ['one'] }, ['unknown-option']],
     [{ memoryMb: 100.5, signal: null, env: { 'MY-NAME': 'x' } }, []],
     [{ sweep: { 'step size': [Number.NaN] }, args: ['{step size}'] }, []],
-  ])('OPS-7 runs a job with %o, as 0.4.0 did', async (options, warnings) => {
+  ])('OPS-7 runs a job with %o', async (options, warnings) => {
     const { start } = await createFixture({ a: '1' })
     const events = await Array.fromAsync(start({ each: ['a'], ...options }))
     expect(events.flatMap((event) => (event.type === 'warning' ? event.code : []))).toEqual(warnings)

@@ -1,11 +1,6 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { createServer } from 'node:http'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import type { AuditVerificationView } from '@askee/client'
-import { controlAddress } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { createAuditVerifyCommand, formatVerification } from '../src/commands/audit/verify.ts'
+import { formatVerification } from '../src/commands/audit/verify.ts'
 
 const AT = Date.UTC(2026, 10, 20)
 const KEY = 'a'.repeat(32)
@@ -92,19 +87,4 @@ describe('the output of askee audit verify', () => {
     const none = verified({ sealed: { size: 0, at: null, next } })
     expect(none).toMatch(/The key that you noted sealed nothing\.\nNOT CONFIRMED/)
   })
-})
-
-it('AUD-1 askee audit verify fails if an agent of version 0.1.0 ignores the --key option', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'askee-audit-verify-'))
-  const socket = join(directory, 'control.sock')
-  const former = { ...ALONE, verdict: 'whole', seals: undefined, sealed: undefined, key: undefined }
-  const agent = createServer((_, answer) => answer.end(JSON.stringify(former)))
-  await new Promise<void>((resolve) => agent.listen(controlAddress(socket), resolve))
-  try {
-    const run = createAuditVerifyCommand().parseAsync(['--key', KEY, '--control', socket], { from: 'user' })
-    await expect(run).rejects.toThrow('start it again')
-  } finally {
-    agent.close()
-    rmSync(directory, { recursive: true })
-  }
 })

@@ -89,11 +89,13 @@ describe('the consent and campaign commands', () => {
       cancelled: null,
       tasks: 1,
       undecided: 1,
+      outcomes: { tasks: 1, succeeded: 0, failed: 0, outputs: 0 },
       volunteers,
       created: 0,
       deadline: 0,
     } as unknown as Parameters<typeof formatCampaignTable>[0][number]
     expect(formatCampaignTable([{ ...campaign, accepted: 0 }])).not.toContain('finished')
-    expect(formatCampaignTable([{ ...campaign, tasks: 2, accepted: 1 }])).toContain('finished')
+    const outcomes = { tasks: 2, succeeded: 1, failed: 0, outputs: 1 }
+    expect(formatCampaignTable([{ ...campaign, tasks: 2, accepted: 1, outcomes }])).toContain('finished')
   })
 })

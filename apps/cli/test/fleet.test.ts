@@ -4,7 +4,7 @@ import { formatMachines, summarizeMachines } from '../src/commands/fleet/overvie
 import { formatPolicy } from '../src/commands/fleet/policy.ts'
 import { withLocalQuotes } from './quotes.ts'
 
-const report = { host: 'lab-1', version: '0.1.0', problems: [], policy: 3 }
+const report = { host: 'lab-1', version: '0.7.0', problems: [], policy: 3 }
 
 describe('the output of askee fleet', () => {
   it('OPS-1 CLI-1 shows why a machine is not working, except for a machine that was removed from the fleet', () => {

@@ -42,13 +42,8 @@ const NO_AUDITS = {
 }
 
 describe('large input files', { timeout: 120_000 }, () => {
-  it.each([
-    [1, true],
-    [1, false],
-    [65, true],
-  ])('CMP-21 keep their encoding and seed (%i MiB, the agent can hash: %s)', async (mib, canHash) => {
+  it.each([1, 65])('CMP-21 keep their encoding and seed (%i MiB)', async (mib) => {
     const { agent, run } = await createFixture(['a'], mib * MIB)
-    agent.isOlder = !canHash
     await run(['a'])
     const stdin = Buffer.alloc(mib * MIB).fill('a', 0, 1)
     const seed = createHash('sha256').update(stdin).digest()

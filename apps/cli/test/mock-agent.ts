@@ -2,7 +2,6 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import { buffer } from 'node:stream/consumers'
 import {
-  AGENT_FEATURES,
   type CampaignSubmission,
   type ConfidenceView,
   campaignOverviewSchema,
@@ -58,12 +57,9 @@ export class MockAgent {
   trusted = 0
   own = 0
   invited: Partial<ConsentLimitValues> | null = {}
-  /** Whether the mock refuses request fields that were added later, as an agent of Askee's first release does. */
-  isOlder = false
+  version = '0.7.0'
   /** Each campaign's report, apart from its number of results. */
   confidence: ConfidenceView | undefined
-  /** Whether the mock has idempotency keys. Without them it refuses the field, as an agent of 0.2.0 does. */
-  isIdempotent = true
   /** Called for each submission, with a function that creates its campaign. Returning `cut` drops the connection. */
   onSubmit: (create: () => void) => 'cut' | undefined | Promise<'cut' | undefined> = () => undefined
   /** Called for each request. Returning true drops its connection. */
@@ -71,8 +67,6 @@ export class MockAgent {
   /** The campaign that is listed as cancelled. */
   cancelledIndex = -1
   onCancel = (): void => {}
-  /** Whether the peers accept outputs above 16 MiB. */
-  largeOutputs = true
   /** While set, new campaigns stay running, and reading their results fails as if the command were interrupted. */
   isStalled = false
   /** Returns a task's result. By default the output equals the standard input. */
@@ -85,8 +79,7 @@ export class MockAgent {
   reopened: number[] = []
   /** How the results were verified. */
   verification: { tolerates: number; own?: true } = { tolerates: 0 }
-  /** Without it, a job gets no estimate of its transfer time. */
-  uploadBytesPerSecond: number | undefined
+  uploadBytesPerSecond = 0
   #socket = ''
   readonly #blocks = new Map<string, Buffer>()
   readonly #stalled = new Set<number>()
@@ -134,7 +127,7 @@ export class MockAgent {
       return { digest: digestOf(body) }
     }
     if (route === 'shared') return { digest: digestOf(body), bytes: body.byteLength }
-    if (route === 'programs') return { module: digestOf(body), kind: 'program' }
+    if (route === 'programs') return { module: digestOf(body), kind: 'program', warnings: [] }
     if (route === 'admission') return { mode: this.admission, fleet: null }
     if (route === 'volunteers') return this.#volunteers()
     if (route === 'trust-summary')
@@ -154,7 +147,7 @@ export class MockAgent {
   #list(query: URLSearchParams): unknown[] {
     const all = this.requests.map((_, i) => this.#summary(i))
     if (query.size === 0) this.fullListings++
-    if (query.size === 0 || this.isOlder) return all
+    if (query.size === 0) return all
     const names = query.get('jobsOf')?.split(',')
     return all.filter(({ id, state, idempotencyKey = id }) =>
       names ? names.includes(id) || names.includes(idempotencyKey) : state === 'running',
@@ -199,23 +192,17 @@ export class MockAgent {
   }
 
   #status(): unknown {
-    const features = this.isOlder
-      ? undefined
-      : AGENT_FEATURES.filter((name) => this.isIdempotent || name !== 'idempotency')
     return {
       ...(emptyValue(statusSchema) as object),
       node: this.node,
-      features,
-      hasUsedAdmission: this.isOlder
-        ? undefined
-        : this.requests.some(({ job, admission }) => job?.format && !admission),
+      version: this.version,
+      hasUsedAdmission: this.requests.some(({ job, admission }) => job?.format && !admission),
       uploadBytesPerSecond: this.uploadBytesPerSecond,
       storage: { bytes: 0, maxBytes: 2 ** 30 },
     }
   }
 
   #run(route: string | undefined, body: Buffer): unknown {
-    if (route === 'peer-features') return { largeOutputs: this.largeOutputs }
     const client = createControlClient(this.#socket)
     const read = <T>(schema?: z.ZodType<T>): T => parse(JSON.parse(body.toString()), schema as z.ZodType<T>)
     if (route === 'plan') return planRun(client, read(ROUTES.planRun.body))
@@ -228,16 +215,22 @@ export class MockAgent {
 
   #invitations(): unknown[] {
     const limits = { ...INVITATION_LIMITS, ...this.invited }
-    const links = { link: '', code: '', reach: 'machine', name: null, domain: null, expires: 1, created: 0 }
+    const links = {
+      link: '',
+      code: '',
+      reach: 'machine',
+      name: null,
+      domain: null,
+      expires: 1,
+      created: 0,
+      route: 'direct',
+    }
     return this.invited === null
       ? []
       : [{ id: 'aa', purpose: 'tests', kinds: ['data-processing'], limits, ...links }]
   }
 
   async #submit(request: CampaignSubmission, { socket }: IncomingMessage): Promise<unknown> {
-    if (!this.isIdempotent && 'idempotencyKey' in request)
-      throw new Error('Unrecognized key: "idempotencyKey"')
-    if (this.isOlder && request.limits !== undefined) throw new Error('Unrecognized key: "limits"')
     if ((await this.onSubmit(() => void this.#create(request))) === 'cut') return void socket.destroy()
     return { id: String(this.#create(request)).repeat(64) }
   }
@@ -270,6 +263,7 @@ export class MockAgent {
         unsentPaths: job?.unsentPaths,
       },
       ...counts,
+      outcomes: { tasks: inputs.length, succeeded: 0, failed: 0, outputs: 0 },
     }
   }
 

@@ -1,10 +1,7 @@
 import type { CampaignSummaryView } from '@askee/client'
 import { groupJobs } from '@askee/client'
-import { utf8 } from '@askee/core'
 import { Command } from 'commander'
 import { expect, it, vi } from 'vitest'
-import { z } from 'zod'
-import { toAskeeError } from '../../../packages/client/src/transport.ts'
 import { formatCampaignTable } from '../src/commands/jobs/campaigns.ts'
 import { addJobFilters, matchesFilters, selectJobs } from '../src/commands/jobs/job-selection.ts'
 import { printNote } from '../src/terminal/output.ts'
@@ -112,14 +109,3 @@ it('OPS-4 the age of a job counts from its end, and a mistyped age selects nothi
   for (const age of ['30', '', '2020', '2020-02-31', '4w'])
     expect(() => select(age)).toThrow('expected a date')
 })
-
-/** The message of today's agent, which must stay recognizable after an update of Zod. */
-const UNKNOWN_FIELDS = z.strictObject({}).safeParse({ new: 1, newer: 2 }).error?.issues[0]?.message
-
-it.each(['GET /v1/new does not exist', 'job: Unrecognized key: "new"', UNKNOWN_FIELDS])(
-  'CLI-1 explains the error of an older agent: %s',
-  (detail) => {
-    const problem = { type: 'about:blank', title: '', status: 404, code: 'control/not-found', detail }
-    expect(toAskeeError(utf8(JSON.stringify(problem)), 404).message).toContain('older version')
-  },
-)

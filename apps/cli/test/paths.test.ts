@@ -58,7 +58,7 @@ test.each([
   expect(normalizePath(typed, 'directory')).toBe(expected.replaceAll('/', sep))
 })
 
-test('CLI-1 a path that starts with ~ still refers to a folder literally named ~ if an earlier version created one', () => {
+test('CLI-1 a path that starts with ~ still refers to a folder literally named ~ if only that exists', () => {
   expect(normalizePath('~/old', 'directory')).toBe(['.', '~', 'old'].join(sep))
 })
 
@@ -66,7 +66,7 @@ test('CLI-1 erasing is refused if ~ in a path could mean either the home folder 
   for (const parent of [home, join(root, '~')]) mkdirSync(join(parent, 'both'))
   const [, options] = await received('leave', '--data=~/both')
   expect(options.data).toBe(join(home, 'both'))
-  expect(printNote).toHaveBeenLastCalledWith(expect.stringMatching(/~[\\/]both, which also exists/))
+  expect(printNote).toHaveBeenLastCalledWith(expect.stringMatching(/~[\\/]both also exists/))
   await expect(received('leave', '--data=~/both', '--erase')).rejects.toThrow('name one by its full path')
 })
 

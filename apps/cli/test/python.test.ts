@@ -73,8 +73,17 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     expect([await python(at('.'), code), agent.requests.length]).toEqual([['1'], 1])
     await python(at('.'), code)
     expect(agent.requests).toHaveLength(2)
-    agent.isIdempotent = false
-    expect(await python(at('.'), code)).toEqual(['1'])
+  })
+
+  it('OPS-7 refuses an agent older than 0.7.0, and sends nothing', async () => {
+    const { at, agent } = await createResearcherFixture()
+    agent.version = '0.6.0'
+    const code = `try: askee.map("p.wasm", ["1"], data=".")
+except askee.AskeeError as error: print(error.code, error)`
+    expect(await python(at('.'), code)).toEqual([
+      expect.stringMatching(/^askee\/older-agent .*Askee 0\.6\.0.*Update Askee/),
+    ])
+    expect(agent.requests).toEqual([])
   })
 
   it.each([

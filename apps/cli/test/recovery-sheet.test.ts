@@ -23,7 +23,7 @@ it('PER-8 the sheet names its computer, its projects and the machine that it dep
   expect(parseRecoveryCode(sheet)).toEqual({ seed, addresses })
 })
 
-it('PER-8 the sheet of version 0.5.0, with its instructions after the code, restores', () => {
+it('PER-8 a sheet with its instructions after the code restores', () => {
   const sheet = [
     'Recovery code',
     code,

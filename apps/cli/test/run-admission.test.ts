@@ -33,13 +33,6 @@ it('CMP-16 repeating a command with another --admit replaces its running campaig
   expect(cancelled).toHaveBeenCalledOnce()
 })
 
-it('CMP-16 --admit sends nothing to an agent that would ignore it', async () => {
-  const { run, agent } = await createResearcherFixture({ a: '1' })
-  agent.isOlder = true
-  await expect(run(['a'], '--admit', 'invited')).rejects.toThrow('older version without --admit')
-  expect(agent.requests).toEqual([])
-})
-
 it('CMP-17 run suggests adaptive once, and only where it can be used and would save much', async () => {
   const { call, agent } = await createResearcherFixture()
   agent.answer = () => ({ output: new Uint8Array(), trap: 'unreachable' })

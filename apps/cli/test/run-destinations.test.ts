@@ -220,7 +220,7 @@ it('OPS-7 reruns replace their results outside the working directory, until the 
 })
 
 it.each([undefined, 'old'])(
-  'OPS-7 an outside file that 0.4.0 may have written is kept if it differs (output folder: %s)',
+  'OPS-7 an outside file of unknown origin is kept if it differs (output folder: %s)',
   async (outputDir) => {
     const earlier = { 'sums/a.txt': '1', 'sums/b.txt': 'b', 'sums/b.txt.~1~': 'first', 'sums/c.txt': 'c' }
     const { send, sums, write } = await createOutsideFixture({ 'job/old/earlier.out': '', ...earlier })

@@ -352,16 +352,19 @@ describe('a run with parameters', () => {
     ['--sweep input=1 -- {input}', true],
     ['--params t.csv -- {task}', true],
     ['--each input=1', false],
-  ])('CMP-9 sends the table of %s with its folder: %s, also if 0.6.0 wrote it', async (line, isSent) => {
-    const { run, inputs, write, at } = await inFolder({ 't.csv': 'task\na\n', 'input=1': '' })
-    await run(`--output-dir out ${line}`)
-    const written = readFileSync(at('out/.askee-tables'), 'utf8')
-    for (const text of [written, written.replaceAll(/ .*/g, '')]) {
-      write('out/.askee-tables', text)
-      await run('--files out')
-      expect(inputs().map((input) => input.includes('cpu_seconds'))).toEqual([isSent])
-    }
-  })
+  ])(
+    'CMP-9 sends the table of %s with its folder: %s, also if only its digest is stored',
+    async (line, isSent) => {
+      const { run, inputs, write, at } = await inFolder({ 't.csv': 'task\na\n', 'input=1': '' })
+      await run(`--output-dir out ${line}`)
+      const written = readFileSync(at('out/.askee-tables'), 'utf8')
+      for (const text of [written, written.replaceAll(/ .*/g, '')]) {
+        write('out/.askee-tables', text)
+        await run('--files out')
+        expect(inputs().map((input) => input.includes('cpu_seconds'))).toEqual([isSent])
+      }
+    },
+  )
 
   it('CMP-9 takes generated tables as inputs only if --each names them', async () => {
     const { run, inputs, at } = await inFolder()
@@ -444,13 +447,6 @@ describe.skipIf(process.platform === 'win32')('a link', () => {
     await expect(run(line)).rejects.toThrow(/link ref.link leads to .* outside what you named/)
     expect(agent.requests).toEqual([])
     expect((await run(`--dry-run --follow-links ${line}`)).notes).toMatch(/ 6 {2}ref.link\S* -> \S*private.b/)
-  })
-
-  it('CMP-11 is followed in the staging folder of the released Python client', async () => {
-    const { run, at } = await inFolder({ 'guest.py': '', 'askee-x1/task/.askee/askee/__init__.py': '' })
-    process.chdir('askee-x1/task')
-    symlinkSync(at('guest.py'), '.askee/askee/_guest.py')
-    expect((await run('--files .')).code).toBe(0)
   })
 
   it('CMP-11 that is an input gives a warning, unless its target was named too', async () => {

@@ -65,13 +65,6 @@ describe('limits of askee run', () => {
     expect(agent.requests).toEqual([])
   })
 
-  it('CMP-9 keep the output limit of older peers while one is connected, with a warning', async () => {
-    const { run, agent } = await unbounded()
-    agent.largeOutputs = false
-    expect((await run(['a'])).notes).toMatch(/^warning: .* only 16 MiB/)
-    expect(agent.requests).toMatchObject([{ resources: { outputBytes: 16 * MIB } }])
-  })
-
   it('CMP-1 are the same for a run that is submitted through the control API', async () => {
     const { run, agent, at } = await unbounded()
     await run(['a'], '--time', '90m', '--', '{}')
@@ -89,13 +82,6 @@ describe('limits of askee run', () => {
     expect(advice.time).toContain('--time 3h')
     await expect(client.planRun({ time: '9h' })).rejects.toMatchObject({ code: 'job/limit' })
     await expect(client.planRun({ kind: 'ml-training' })).rejects.toMatchObject({ code: 'job/which-kind' })
-  })
-
-  it('CMP-1 fall back to what an agent of an earlier version accepts', async () => {
-    const { run, agent } = await unbounded()
-    agent.isOlder = true
-    expect(await run(['a'])).toMatchObject({ code: 0, notes: expect.stringContaining('older version') })
-    expect(agent.requests).toMatchObject([{ resources: { memoryBytes: 256 * MIB }, deadlineMs: 8 * HOUR }])
   })
 })
 

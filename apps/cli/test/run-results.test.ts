@@ -247,6 +247,26 @@ describe('askee run with an existing output folder', () => {
     expect(results()).toEqual({ 'x/a.out': 'old', 'y/a.out': 'old', 'y/b.out': '3', 'y/c.out': '4' })
   })
 
+  it('CMP-9 keeps the results of repeated rows whose random seeds release 0.1.0 derived from one number', async () => {
+    const { run, write, at, agent } = await createResearcherFixture({ a: '1', 't.csv': 'x\n7\n7\n' })
+    const words = ['--params', at('t.csv'), '--sweep', 'n=1,1,2', '--', '{x}', '{n}']
+    await run(['a'], ...words)
+    const entries = [...RunRecord.read(at('out'))].toSorted(([, a], [, b]) => a.index - b.index)
+    const lines = entries.map(([name, { verification: _, ...entry }], i) => {
+      const cells = ['7', '112'.charAt(i % 3)]
+      const repeat = [0, 1, 0, 3, 4, 3][i]
+      const seed = createHash('sha256').update('1').update(JSON.stringify([cells, repeat])).digest()
+      const input = digestOf(encodeProgramInput({ args: ['p', ...cells], stdin: utf8('1'), seed }))
+      const key = digestOf(utf8(`${digestOf(ARGUMENT_PRINTER_PROGRAM)},${input},1,any,strict`))
+      return `${JSON.stringify([name, { ...entry, key }])}\n`
+    })
+    write('out/.askee-run.jsonl', lines.join(''))
+    await run(['a'], ...words)
+    expect(agent.requests).toHaveLength(1)
+    const migrated = RunRecord.read(at('out'))
+    expect(entries.map(([name]) => migrated.get(name)?.key)).toEqual(entries.map(([, { key }]) => key))
+  })
+
   it('CMP-9 deletes neither the user’s files nor another input’s result that Askee’s first release wrote', async () => {
     const { run, at, results } = await createResearcherFixture({
       'y/a': '2',

@@ -148,14 +148,4 @@ describe('a submission', () => {
     }
     expect(counts).toEqual([1, 1, 2, 3])
   })
-
-  it('CMP-2 to an agent of 0.2.0 has no key, and is not repeated', async () => {
-    const { agent, run, call } = await createResearcherFixture(FILES)
-    agent.isIdempotent = false
-    expect(await run(['a'])).toMatchObject({ code: 0 })
-    agent.onSubmit = () => 'cut'
-    await expect(run(['b'])).rejects.toMatchObject({ code: 'client/unreachable' })
-    const keyed = call(createSubmitCommand(), '--purpose', 'tests', '--idempotency-key=x')
-    await expect(keyed).rejects.toThrow('older version')
-  })
 })

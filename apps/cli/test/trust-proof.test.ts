@@ -6,7 +6,7 @@ import { controlAddress } from '@askee/client'
 import { expect, it } from 'vitest'
 import { askee } from '../../../test/fixtures/askee.ts'
 
-/** A fraud proof written by version 0.1.0, against a node that reported a result that it did not compute. */
+/** A stored fraud proof in the first format, against a node that reported a result that it did not compute. */
 const PROOF = readFileSync(new URL('fixtures/liar.proof', import.meta.url))
 const LIAR = '12D3KooWQT34jYm8oH4XXZQKTUuS2Vvxmcw2Rnv4jq8whhwMN1nR'
 

@@ -4,6 +4,7 @@ import { formatTrustHistory } from '../src/commands/trust/trust.ts'
 
 const KNOWN: TrustHistoryView = {
   ...{ node: '12D3KooWAnna', zone: 'trusted', since: 0, until: null, reputation: 0.8, changes: [] },
+  asked: null,
   seen: { right: 6, wrong: 0, finished: 6, late: 0, absent: 0, declined: 0 },
 }
 

@@ -55,8 +55,12 @@ describe('messages while waiting for a campaign', () => {
       undecided: 0,
       provisional: 0,
       refused: 0,
+      outcomes: { tasks: 5, failed: 0 },
     }
-    const campaigns = [campaign, { ...campaign, undecided: 1, failed: 1, progress: { cpuTimeMs: 5_400_000 } }]
+    const campaigns = [
+      campaign,
+      { ...campaign, undecided: 1, outcomes: { tasks: 5, failed: 1 }, progress: { cpuTimeMs: 5_400_000 } },
+    ]
     expect(createProgressFormatter()(campaigns as CampaignSummaryView[], 0)).toBe(
       '2 volunteers, 3 of 10 tasks decided, 1 failed, longest task at 1h30m of CPU time',
     )
@@ -66,7 +70,7 @@ describe('messages while waiting for a campaign', () => {
     const base = { volunteers: { ...NOBODY, ready: 1 }, provisional: 0, refused: 0 }
     const campaigns = [
       { ...base, state: 'cancelled', tasks: 6, accepted: 1, undecided: 5, outcomes: { tasks: 1, failed: 0 } },
-      { ...base, state: 'running', tasks: 5, accepted: 0, undecided: 0 },
+      { ...base, state: 'running', tasks: 5, accepted: 0, undecided: 0, outcomes: { tasks: 5, failed: 0 } },
     ]
     expect(createProgressFormatter()(campaigns as CampaignSummaryView[], 0)).toBe(
       '1 volunteer, 1 of 6 tasks decided',

@@ -37,7 +37,7 @@ describe('askee why and askee pause', () => {
 
   it('GOV-4 askee why escapes control characters in a requester’s name and purpose', () => {
     const task = { lease: 'a', campaign: 'b', requester: 'node', kind: 'ml-training', since: 0, consent: 'c' }
-    const running = [{ ...task, name: 'Lab\u001b[2J', purpose: 'x\ny' }]
+    const running = [{ ...task, name: 'Lab\u001b[2J', purpose: 'x\ny', limitMs: 1, ends: 1 }]
     const line = formatWorkState({ ...state, state: 'working', running }).at(-1)
     expect(line).toMatch(/^ {2}for "Lab\\u\{1b\}\[2J": "x\\u\{a\}y", since /)
   })
@@ -52,7 +52,7 @@ describe('askee why and askee pause', () => {
 
   it('GOV-9 askee why does not count a downloading task as running', () => {
     const task = { lease: 'a', campaign: 'b', requester: 'node', kind: 'ml-training', since: 0, consent: 'c' }
-    const running = [1, null, null].map((ends) => ({ ...task, name: null, purpose: 'x', ends }))
+    const running = [1, null, null].map((ends) => ({ ...task, name: null, purpose: 'x', limitMs: 1, ends }))
     const headings = formatWorkState({ ...state, running }).filter((line) => line.endsWith(':'))
     expect(headings).toEqual(['1 task runs now:', '2 tasks are being downloaded or prepared:'])
   })

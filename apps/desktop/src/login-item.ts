@@ -50,7 +50,7 @@ export function createLoginItem(
   if (file === undefined) return system
   if (platform !== 'darwin')
     return createFileItem(file, formatDesktopEntry([...command, ...args]), /"--data" ".*"/)
-  // A login item may fail silently unless the app is notarized. A launch agent replaces the item that earlier versions set.
+  // A login item may fail silently unless the app is notarized. A launch agent replaces any such item.
   const agent = createFileItem(
     file,
     formatLaunchAgent(`${name}.login`, [...command, ...args]),

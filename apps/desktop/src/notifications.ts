@@ -33,7 +33,7 @@ export interface Notifier {
   announceAlarms(alarms: readonly AlarmView[], messages: Messages): void
   /** Announces damaged files, unless the agent continues as before. */
   announceDamage(damage: readonly DamageView[], messages: Messages): void
-  /** Asks about starting at login, for a consent from the command line or from an earlier version. */
+  /** Asks about starting at login, for a consent that was given outside the app. */
   askAboutLogin(messages: Messages): void
   /** Explains the prompt of Windows' firewall, which names the agent's Node.js instead of Askee. */
   explainFirewall(messages: Messages): void

@@ -29,7 +29,7 @@ export async function findOptionProblem(
   }
   const wanted = listOptionValues(args, '--bootstrap')
   const running = wanted.length === 0 ? undefined : await agent.status(undefined, 0).catch(() => undefined)
-  const used = running?.firstPeers?.map(({ address }) => address)
+  const used = running?.firstPeers.map(({ address }) => address)
   if (used === undefined || wanted.every((address) => used.includes(address))) return undefined
   return 'Askee is already running, so --bootstrap would have no effect. Quit Askee first, or enter the relay in Settings.'
 }

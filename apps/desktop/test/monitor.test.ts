@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type ControlClient, createControlClient } from '@askee/client'
-import { systemTimers } from '@askee/core'
+import { AskeeError, systemTimers } from '@askee/core'
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { monitorAgent } from '../src/agent/monitor.ts'
 import type { AgentStatus } from '../src/agent/status.ts'
@@ -83,6 +83,19 @@ it('DSK-1 ignores a late response from an agent that has exited', async () => {
   expect(agent.status().agent).toBe('gone')
   agent.close()
   rmSync(folder, { recursive: true })
+})
+
+it('OPS-7 shows why an outdated agent is refused', async () => {
+  const client = {
+    ...OTHER_ROUTES,
+    state: () => Promise.reject(new AskeeError('client/older-agent', 'Update Askee')),
+    consents: async () => [],
+  } as unknown as ControlClient
+  const agent = monitorAgent(client, { command: ['false'], dataDirectory: tmpdir(), options: [] })
+  onTestFinished(() => agent.close())
+  await expect
+    .poll(() => agent.status())
+    .toMatchObject({ agent: 'gone', why: expect.stringContaining('Update Askee'), willRestart: false })
 })
 
 it('DSK-1 notifies its listener when it reconnects to a restarted agent', async () => {

@@ -17,7 +17,13 @@ import { createElectronStandIn } from './electron-stand-in.ts'
 const { tray } = getMessages('en')
 const state = { state: 'unused', since: 0, until: null, next: null, reasons: [], running: [] }
 const running = (...consents: object[]) =>
-  ({ agent: 'answers', state, consents, expiring: [], switches: {} }) as AgentStatus
+  ({
+    agent: 'answers',
+    state,
+    consents,
+    expiring: [],
+    switches: { quiet: false, pluggedInOnly: false },
+  }) as AgentStatus
 const expiring = { id: 'c', name: 'Reef', live: false, expires: 1, isTrial: false, continuesForMs: null }
 const EXPIRED = 'Your consent for “Reef” has expired.'
 

@@ -22,6 +22,8 @@ const running = {
   kind: 'data-processing',
   since: 0,
   consent: 'c1',
+  limitMs: 1,
+  ends: 1,
 }
 
 const inUse = {

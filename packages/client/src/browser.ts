@@ -46,7 +46,7 @@ export {
   qualifyConfidence,
 } from './confidence.ts'
 export { omitDetails } from './details.ts'
-export { AGENT_FEATURES, type AgentFeature, hasAgentFeature } from './features.ts'
+export { AGENT_FEATURES } from './features.ts'
 export { createBrowserClient } from './fetch.ts'
 export * from './job-groups.ts'
 export { classifyProblem, type ProblemCause } from './problems.ts'

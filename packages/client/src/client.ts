@@ -1,4 +1,5 @@
-import { AskeeError, fromUtf8, utf8 } from '@askee/core'
+import { AskeeError, errorCode, fromUtf8, utf8 } from '@askee/core'
+import { assertSupportedAgent } from './agent-version.ts'
 import { type CampaignOverviewView, campaignOverviewSchema } from './api/campaigns.ts'
 import { paramNames, type Route } from './route.ts'
 import { ROUTES, type Routes } from './routes.ts'
@@ -6,7 +7,7 @@ import type { HttpCall, StreamedBody, Transport } from './transport.ts'
 
 type RouteMethods = { [Name in keyof Routes]: ReturnType<NonNullable<Routes[Name]['client']>> }
 
-/** One method for each route. Methods throw AskeeError: `client/unreachable`, `client/no-answer`, `client/answer`, or the agent's error code. */
+/** One method for each route. Methods throw AskeeError: `client/unreachable`, `client/no-answer`, `client/answer`, `client/older-agent`, or the agent's error code. */
 export interface ControlClient extends RouteMethods {
   /** Like `cancelCampaign`, but returns the campaign without its outputs. */
   cancelled(id: string, reason: string): Promise<CampaignOverviewView>
@@ -41,7 +42,23 @@ function methodFor(transport: Transport, route: Route): unknown {
     })
 }
 
+/** The errors that an agent causes if it lacks a route or a field. */
+const MISMATCH_CODES = new Set<unknown>(['control/not-found', 'codec/schema', 'client/answer'])
+
+/** An outdated agent is refused only once a request fails or reads its status, so that it can still be paused and stopped. */
 async function send(transport: Transport, route: Route, request: RouteRequest): Promise<unknown> {
+  try {
+    return await exchange(transport, route, request)
+  } catch (error) {
+    if (route !== ROUTES.status && MISMATCH_CODES.has(errorCode(error)))
+      await exchange(transport, ROUTES.status, { signal: request.signal }).catch((refusal: unknown) => {
+        if (errorCode(refusal) === 'client/older-agent') throw refusal
+      })
+    throw error
+  }
+}
+
+async function exchange(transport: Transport, route: Route, request: RouteRequest): Promise<unknown> {
   const answer = await transport({
     method: route.method,
     path: urlOf(route, request),
@@ -51,7 +68,9 @@ async function send(transport: Transport, route: Route, request: RouteRequest): 
   if (typeof route.response === 'string') return answer
   const text = fromUtf8(await answer.bytes())
   if (route.response === undefined) return undefined
-  const parsed = route.response.safeParse(text === '' ? undefined : JSON.parse(text))
+  const json: unknown = text === '' ? undefined : JSON.parse(text)
+  if (route === ROUTES.status) assertSupportedAgent(json)
+  const parsed = route.response.safeParse(json)
   if (parsed.success) return parsed.data
   const message = 'the agent speaks another version of the control API'
   throw new AskeeError('client/answer', message, {}, { cause: parsed.error })

@@ -27,7 +27,6 @@ export interface QueuedJob {
   readonly priority: number
   readonly submitted: number
   readonly tasks: number
-  /** An older agent counts every accepted result here, even if its program failed. */
   readonly succeeded: number
   readonly failed: number
   readonly isFetched: boolean
@@ -55,21 +54,17 @@ export function findJobOfCampaign(
   return groupJobs(campaigns).find((job) => job.campaigns.some((campaign) => campaign.id === id))
 }
 
-function outcomesOf({ outcomes, tasks, accepted, failed = 0 }: CampaignSummaryView) {
-  return outcomes ?? { tasks, succeeded: accepted, failed, outputs: accepted }
-}
-
 function toJob(id: string, campaigns: readonly CampaignSummaryView[]): QueuedJob {
   const last = campaigns[campaigns.length - 1] as CampaignSummaryView
   const running = campaigns.filter(({ state }) => state === 'running')
   const unsent = last.job?.unsent ?? 0
   const sum = (field: 'tasks' | 'succeeded' | 'failed'): number =>
-    campaigns.reduce((total, campaign) => total + outcomesOf(campaign)[field], 0)
+    campaigns.reduce((total, campaign) => total + campaign.outcomes[field], 0)
   const [tasks, succeeded, failed] = [sum('tasks') + unsent, sum('succeeded'), sum('failed')]
   // A cancellation no longer matters once later campaigns have taken over its unfinished tasks.
   const decisive =
     running[0] ??
-    campaigns.find((one) => one.state !== 'finished' && outcomesOf(one).outputs < outcomesOf(one).tasks) ??
+    campaigns.find((one) => one.state !== 'finished' && one.outcomes.outputs < one.outcomes.tasks) ??
     last
   let state: QueuedJob['state'] = decisive.state
   if (state === 'running' && running.every(({ held }) => held)) state = 'held'

@@ -3,7 +3,6 @@
 /** The first matching pattern gives an error code's cause. */
 const CAUSES = {
   'disk-full': /^(blocks|file)\/disk-full$/,
-  /** Volunteers of 0.5.0 and earlier also report a full disk with this code. */
   'storage-limit': /^blocks\/full$/,
   'disk-error':
     /^(file\/|store\/|blocks\/damaged$|compute\/(input|missing-block)$|fault\/(input|shared-data)$)/,

@@ -66,21 +66,8 @@ export function toAskeeError(body: Uint8Array, status: number): AskeeError {
   try {
     const problem = problemDetailsSchema.parse(JSON.parse(fromUtf8(body)))
     const { code, detail, reason } = problem
-    return new AskeeError(code, explainVersionMismatch(detail), { status, ...(reason && { reason }) })
+    return new AskeeError(code, detail, { status, ...(reason && { reason }) })
   } catch {
     return new AskeeError('client/answer', `the agent answered with status ${status}`, { status })
   }
-}
-
-/**
- * An agent that lacks a route or a field of this client is older than the client. Released agents have no error codes of their own
- * for these cases, so only their messages identify them. The message about a field is Zod's.
- */
-function explainVersionMismatch(detail: string): string {
-  const remedy = 'Update Askee there, and restart the agent'
-  if (/^(?:GET|POST) \/\S+ does not exist$/.test(detail))
-    return `the agent runs an older version, which cannot do this. ${remedy}`
-  return /Unrecognized keys?: /.test(detail)
-    ? `${detail}. The agent may run an older version. ${remedy}`
-    : detail
 }

@@ -10,7 +10,7 @@ import { createControlClient } from '../src/index.ts'
 async function exchange(use: (client: ControlClient) => Promise<unknown>, response = '') {
   let request = ''
   const client = createClient(async ({ method, path, body }) => {
-    request = `${method} ${path}${body instanceof Uint8Array ? ` ${fromUtf8(body)}` : ''}`
+    request ||= `${method} ${path}${body instanceof Uint8Array ? ` ${fromUtf8(body)}` : ''}`
     return { bytes: async () => utf8(response), parts: async function* () {} }
   })
   const result = await use(client).catch((error: unknown) => error)

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { resolveCampaignTerms } from '../src/campaign/terms.ts'
 
 function invitation(id: string, kinds: OwnInvitationView['kinds']): OwnInvitationView {
-  const links = { link: '', code: '', reach: 'internet' } as const
+  const links = { link: '', code: '', reach: 'internet', route: 'direct', limits: INVITATION_LIMITS } as const
   return { id, ...links, expires: 1, purpose: `purpose ${id}`, kinds, name: null, domain: null, created: 0 }
 }
 const client = (...standing: OwnInvitationView[]) => ({ invitations: async () => standing })
@@ -14,13 +14,13 @@ const two = invitation('bb22', ['ml-training', 'scientific-compute'])
 describe('resolveCampaignTerms', () => {
   it('CLI-1 uses the invitation that --invitation names, or else the only existing invitation', async () => {
     const first = { purpose: 'purpose aa11', kind: 'data-processing' }
-    expect(await resolveCampaignTerms(client(one), {})).toEqual(first)
-    expect(await resolveCampaignTerms(client(one, two), { invitation: 'aa' })).toEqual(first)
-    expect(await resolveCampaignTerms(client(two), { kind: 'ml-training' })).toEqual({
+    expect(await resolveCampaignTerms(client(one), {})).toMatchObject(first)
+    expect(await resolveCampaignTerms(client(one, two), { invitation: 'aa' })).toMatchObject(first)
+    expect(await resolveCampaignTerms(client(two), { kind: 'ml-training' })).toMatchObject({
       purpose: 'purpose bb22',
       kind: 'ml-training',
     })
-    expect(await resolveCampaignTerms(client(one), { purpose: 'other' })).toEqual({
+    expect(await resolveCampaignTerms(client(one), { purpose: 'other' })).toMatchObject({
       purpose: 'other',
       kind: 'scientific-compute',
     })

@@ -66,7 +66,7 @@ it.each(['-/-', '+/-', '-', '-inf', '+Infinity', '-nan', '-5.', '-.5e-3', '-1,5'
 )
 
 it.each([
-  ['0.6.0', "n,status,exit_code,cpu_seconds,output,error\n'-/-,ok,0,,a.out,\n", ['-/-']],
+  ['an earlier run', "n,status,exit_code,cpu_seconds,output,error\n'-/-,ok,0,,a.out,\n", ['-/-']],
   ['a spreadsheet', "n;status;exit_code;cpu_seconds;output;error;note\r\n'-O2;ok;0;;a.out;;x\r\n", ['-O2']],
   ['a function', "item,status,value,output,error\n'-x,ok,1,0.out,\n", ['-x']],
   ['a record', "\ufefftask,status,exit_code,output_start,verified_by\n'=a,ok,0,,\n", ['=a']],

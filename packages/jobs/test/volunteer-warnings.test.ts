@@ -3,6 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { reportVolunteerWarnings } from '../src/campaign/volunteer-warnings.ts'
 import type { JobEvent } from '../src/events.ts'
 
+const SILENT = { alarms: async () => [], expiries: async () => [] }
+
 /** Returns the messages that a job emits if the agent gives these responses. */
 async function report(...responses: (string[] | Error)[]): Promise<unknown[]> {
   const events: JobEvent[] = []
@@ -14,7 +16,9 @@ async function report(...responses: (string[] | Error)[]): Promise<unknown[]> {
       warnings: issuers.map((issuer) => ({ issuer, message: issuer }) as never),
     }
   }
-  await reportVolunteerWarnings({ volunteerWarnings }, (event) => events.push(event))[Symbol.asyncDispose]()
+  await reportVolunteerWarnings({ ...SILENT, volunteerWarnings }, (event) => events.push(event))[
+    Symbol.asyncDispose
+  ]()
   return events.map((event) => 'message' in event && event.message)
 }
 
@@ -43,7 +47,9 @@ it('BEH-7 a job emits each open alarm once, with the computer’s name and the c
     alarms: async () => [alarm],
     volunteerWarnings: () => Promise.reject(new Error('no answer')),
   }
-  await reportVolunteerWarnings(client, (event) => events.push(event))[Symbol.asyncDispose]()
+  await reportVolunteerWarnings({ ...SILENT, ...client }, (event) => events.push(event))[
+    Symbol.asyncDispose
+  ]()
   expect(events).toMatchObject([
     { code: 'open-alarm', message: expect.stringMatching(/posing as "Kitchen".*Why\. .*askee alarms$/) },
   ])
@@ -56,6 +62,8 @@ it('DSK-4 a job emits each expiry once', async () => {
     expiries: async () => [expiry],
     volunteerWarnings: async () => ({ total: 0, warnings: [] }),
   }
-  await reportVolunteerWarnings(client, (event) => events.push(event))[Symbol.asyncDispose]()
+  await reportVolunteerWarnings({ ...SILENT, ...client }, (event) => events.push(event))[
+    Symbol.asyncDispose
+  ]()
   expect(events).toMatchObject([{ code: 'expiry', message: 'Soon.' }])
 })

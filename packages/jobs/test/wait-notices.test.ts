@@ -7,14 +7,9 @@ import { withFlags } from '../src/phrase.ts'
 type Reason = JobWaitsView['tasks'][number]['reason']
 type Client = Parameters<typeof listWaitNotices>[0]
 
-function createClient(
-  reasons: readonly Reason[],
-  more: Partial<JobWaitsView> = {},
-  features = ['waits'],
-): Client {
+function createClient(reasons: readonly Reason[], more: Partial<JobWaitsView> = {}): Client {
   const tasks = reasons.map((reason) => ({ reason, count: 1, examples: [], rules: [] }))
   return {
-    status: async () => ({ features }),
     jobWaits: async () => ({ tasks, machines: [], ...more }),
     volunteers: async () => ({ volunteers: [] }),
     admission: async () => ({ mode: 'anyone' }),
@@ -88,10 +83,4 @@ it('GOV-10 a sandbox that does not start is not blamed on the program', () => {
   const advice = formatTaskFailure({ cause: 'engine', code: 'fault/start', message: 'failed', volunteers: 1 })
   expect(advice).toContain('restart Askee')
   expect(advice).not.toContain('--local')
-})
-
-it('GOV-10 an agent without wait reasons is quoted, not interpreted', async () => {
-  expect(await textOf(createClient([], {}, []), { stalled: 'few-volunteers' })).toMatch(
-    /^job waits \(few-volunteers\)\. The agent runs an older version/,
-  )
 })

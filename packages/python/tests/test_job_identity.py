@@ -93,16 +93,16 @@ class Reuse(ScriptRuns):
         self.script("del agent.campaigns['0aaaaaaaaaaa']; askee.results('n')")
         self.assertEqual((self.run_items([1, 2]), self.run_items([2, 4])), (0, 1))
 
-    def test_an_older_agent_computes_the_items_again(self):
+    def test_the_items_are_computed_again_if_the_agent_cannot_copy_them(self):
         self.run_items([1, 2, 3])
         script = """
             def refuse(*_):
-                raise askee.AskeeError("control/not-found", "")
+                raise askee.AskeeError("blocks/full", "no space")
             agent.copy_campaign = refuse
             show([1, 2], batch_size=1, name="n")
         """
         self.assertEqual(self.script(DIVIDE, script), {"values": [60, 30], "job": 1, "sent": [2]})
-        self.assertIn("the agent is too old", self.notices())
+        self.assertIn("computed again: no space", self.notices())
         self.assertNotIn("Reusing", self.notices())
 
     def test_resume_false_reuses_nothing(self):

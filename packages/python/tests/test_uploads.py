@@ -55,7 +55,7 @@ class Uploads(unittest.TestCase):
         os.utime(self.data, ns=(before.st_atime_ns, before.st_mtime_ns))
         self.assertEqual(self.store(), 2)
 
-    def test_nothing_is_recorded_for_a_custom_runtime_or_an_older_command(self):
+    def test_nothing_is_recorded_for_a_custom_runtime_or_an_unknown_build(self):
         found = [self.store(**changes) for changes in 2 * [{"snapshots": None}, {"build": None}]]
         self.assertEqual(found, [1, 2, 3, 4])
 

@@ -98,20 +98,16 @@ describe('a record', () => {
     })
   })
 
-  it.each([
-    [1, '"x;=1+1"', "'-inf"],
-    [2, `"x;'=1+1"`, '-inf'],
-  ] as const)('CMP-24 verifies a table of version %i, which writes %s and %s', async (version, ...cells) => {
+  it('CMP-24 verifies a table whose cells look like formulas', async () => {
+    const cells = [`"x;'=1+1"`, '-inf']
     const tasks = ['x;=1+1', '-inf'].map((name) => ({ ...job.tasks[0]!, name }))
     const signed = signJob(
       job.module,
       tasks.map(({ input }) => digestOf(input)),
     )
-    const files = await unpack(
-      await writeRecord(...storeJob({ ...job, tasks, signed, receipts: [] }), { version }),
-    )
+    const files = await unpack(await writeRecord(...storeJob({ ...job, tasks, signed, receipts: [] })))
     for (const cell of cells) expect(String(files.get('results.csv'))).toContain(`\n${cell},`)
-    const found = await verify(bench.unpackTo(`cells-${version}`, files), { sample: 0 })
+    const found = await verify(bench.unpackTo('cells', files), { sample: 0 })
     expect(found.verdict).toBe('verified')
   })
 

@@ -172,23 +172,6 @@ it('CMP-25 every function of a batch is listed, also after a large value', async
   expect(contents.find(({ kind }) => kind === 'code')?.count).toBe(12)
 })
 
-it('CMP-25 OPS-7 a record of version 1 has no removed item either', async () => {
-  const stored = storeJob(
-    createFunctionJob([
-      ['0,x1', [10, 99]],
-      ['1', [11]],
-    ]),
-  )
-  const authors = ['A. Name 0000-0002-1825-0098']
-  const files = await unpack(await writeRecord(...stored, { version: 1, authors }))
-  expect(JSON.parse(String(files.get('record.json')))).toMatchObject({ version: 1, authors, lost: 1 })
-  expect([...files.values()].join()).not.toContain('item 99')
-  expect(await verifyRecord(await bench.pack(files), { sample: 0 })).toMatchObject({
-    differences: [],
-    unlisted: { ignored: { count: 0 } },
-  })
-})
-
 it('CMP-25 a shared value is left out if only replaced tasks refer to it', async () => {
   const [kept, removed] = ['a', 'b'].map((digit) => `.askee-${digit.repeat(64)}`) as [string, string]
   const base = createFunctionJob([['0', [1]]])

@@ -142,7 +142,7 @@ export async function stopAgent(client: ControlClient, data: string | undefined)
   throw new AskeeError('cli/timeout', `the agent is still stopping${remedy}`)
 }
 
-/** The agent is of version 0.6.0 or older, or it has crashed and another program has its id. */
+/** The agent may have crashed, and another program may have its id. */
 function notStoppedError({ pid }: AgentProcess): AskeeError {
   const text = `process ${pid} was recorded as a starting agent, but cannot be asked to stop.\nIf the Task Manager lists it as Node.js, end it with: ${formatKillCommand(pid)}`
   return new AskeeError('client/unreachable', text)

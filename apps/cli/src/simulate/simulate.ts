@@ -184,8 +184,8 @@ async function exchangedBy(agents: readonly FleetAgent[]): Promise<{ messages: n
   const all = { messages: 0, bytes: 0 }
   for (const { client } of agents) {
     const status = await client.status().catch(() => undefined)
-    all.messages += status?.exchanged?.messages ?? 0
-    all.bytes += status?.exchanged?.bytes ?? 0
+    all.messages += status?.exchanged.messages ?? 0
+    all.bytes += status?.exchanged.bytes ?? 0
   }
   return all
 }

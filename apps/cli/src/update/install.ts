@@ -64,7 +64,7 @@ export async function installVerifiedUpdate(
     if (errorCode(error) === 'client/unreachable')
       return await withoutAgent(folders, agent.data, agent.deviceKey)
     rmSync(folders.next, { recursive: true, force: true })
-    throw errorCode(error) === 'control/not-found' ? olderAgent() : error
+    throw error
   }
   printNote(`restarting the agent; the previous version comes back if ${next.version} does not start`)
   try {
@@ -99,7 +99,7 @@ export async function restartOutdatedAgent(
     await agent.client.restart()
   } catch (error) {
     if (errorCode(error) === 'client/unreachable') return false
-    throw errorCode(error) === 'control/not-found' ? olderAgent() : error
+    throw error
   }
   await waitForRestart(agent, version)
   return true

@@ -5,7 +5,7 @@ import { Icon } from './basics.tsx'
 
 /** Warns that this node has turned peers away because it was full, and gives the remedy. */
 export function ConnectionLimitAlert(props: {
-  connections: NodeStatusView['connections']
+  connections: NodeStatusView['connections'] | undefined
 }): JSX.Element | null {
   if (props.connections?.lastRefusedAt == null) return null
   const { limit, limitedBy, refused, lastRefusedAt, remedy } = props.connections

@@ -34,7 +34,7 @@ export function Personality({
     ...(active ? own : []),
     ...(lasting && (active || lasting.enabled) ? [{ ...lasting, kind: 'lasting' }] : []),
   ]
-  const held = others.count + (lasting?.others.count ?? 0)
+  const held = others.count + lasting.others.count
   return (
     <>
       <Fold title={text.fragments} note={held > 0 ? text.stored(held) : undefined}>

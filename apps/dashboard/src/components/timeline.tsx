@@ -76,7 +76,7 @@ function toChartIntervals(quarters: readonly QuarterHourActivityView[]): readonl
   return stretches
 }
 
-function partsOf({ worked, paused, waited, reasons = {} }: QuarterHourActivityView): readonly Part[] {
+function partsOf({ worked, paused, waited, reasons }: QuarterHourActivityView): readonly Part[] {
   const text = messages.timeline
   const why = Object.entries(reasons).map(([code, length]): Part => {
     return { shape: code === 'rules/hours' ? 'none' : 'wait', name: text.waits[code] ?? text.waited, length }

@@ -76,8 +76,8 @@ function Holders({ projects, peers }: Projects & { peers: number | undefined }):
   const { value, reload } = useExpiringQuery(
     async (agent) => {
       const { lasting, own } = (await agent.personality()).fragments
-      const placement = lasting?.enabled ? lasting : own.find(({ kind }) => kind === 'core')
-      return { holders: placement?.holders ?? [], shortage: placement?.shortage, hasCode: !!lasting?.enabled }
+      const placement = lasting.enabled ? lasting : own.find(({ kind }) => kind === 'core')
+      return { holders: placement?.holders ?? [], shortage: placement?.shortage, hasCode: lasting.enabled }
     },
     ({ shortage }) =>
       isOpen.current || (shortage && Date.now() < searchEnd.current) ? HOLDER_POLL_MS : NEVER,

@@ -12,11 +12,11 @@ const MAX_SQUARES = 200
 /** A project's open jobs, or else its latest, with this computer's tasks marked. */
 export function ProjectSquares({ jobs }: Pick<ProjectView, 'jobs'>): JSX.Element {
   const open = jobs.filter(({ ended }) => ended === null)
-  const shown = open.length > 0 ? open.slice(0, MAX_JOBS) : jobs.slice(0, 1).filter(({ own }) => own?.length)
+  const shown = open.length > 0 ? open.slice(0, MAX_JOBS) : jobs.slice(0, 1).filter(({ own }) => own.length)
   return (
     <>
       {shown.map((job) => {
-        const { id, purpose, progress, contributed, began, own = [] } = job
+        const { id, purpose, progress, contributed, began, own } = job
         // A project's jobs usually share a purpose, and their names are not revealed to volunteers.
         const facts = [
           began && text.jobSince(began),

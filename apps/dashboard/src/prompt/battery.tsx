@@ -17,7 +17,7 @@ export function useBatteryQuestion(): { row: JSX.Element | null; apply(): Promis
   const { value: view } = useAgentQuery((agent) => agent.rules())
   const [answer, setAnswer] = useState<boolean>()
   if (!hardware?.hasBattery || view === undefined) return { row: null, apply: async () => undefined }
-  const { pluggedInOnly = false, rules } = view
+  const { pluggedInOnly, rules } = view
   const text = messages.rules
   const row = (
     <label class="login">

@@ -11,7 +11,7 @@ export async function reviewAgain(
   choices: VolunteerChoices,
 ): Promise<ConsentPreviewView> {
   const review = await agent.review(shown.id, choices)
-  if (review.intermediaries?.stun !== shown.intermediaries?.stun)
+  if (review.intermediaries.stun !== shown.intermediaries.stun)
     throw new AskeeError(
       'consent/text',
       'The terms have changed. Close this window, and open the invitation again.',

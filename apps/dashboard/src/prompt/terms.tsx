@@ -31,17 +31,15 @@ export function EssentialTerms(props: {
   const text = messages.prompt.terms
   const asked = requestedLimits(manifest)
   const limit = (name: keyof typeof asked): number => Math.min(choices[name] ?? asked[name], asked[name])
-  const { relays = [], stun } = review.intermediaries ?? {}
+  const { relays, stun } = review.intermediaries
   const servers = stun === undefined ? relays : [...relays, stun]
   const { processors } = review
   return (
     <ul class="essentials illustrated">
-      {processors !== undefined && (
-        <Term sign="chip">
-          {text.processors(processors)}
-          <ShareBar used={Math.max(processors.away, processors.here)} total={processors.total} />
-        </Term>
-      )}
+      <Term sign="chip">
+        {text.processors(processors)}
+        <ShareBar used={Math.max(processors.away, processors.here)} total={processors.total} />
+      </Term>
       <Term sign="gauge">
         {text.limits({
           memory: megabytes(limit('ramMbMax')),

@@ -1,8 +1,8 @@
-import type { LastingFragmentView } from '@askee/client'
+import type { LastingFragmentView, PersonalityView } from '@askee/client'
 import type { JSX } from 'preact'
 import { computerName, messages } from '../i18n/index.ts'
 
-type Placement = Pick<LastingFragmentView, 'holders' | 'shortage'>
+type Placement = Pick<PersonalityView['fragments']['own'][number], 'holders' | 'shortage'>
 
 /** The names of a fragment's holders, and why there are too few. */
 export function describeHolders({ holders, shortage }: Placement, nameOf: (node: string) => string): string {

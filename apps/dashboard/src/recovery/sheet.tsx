@@ -44,7 +44,7 @@ export function CodeSheet({ code, fragment }: { code: string; fragment: LastingF
 }
 
 function composeSheet(code: string, fragment: LastingFragmentView, computer: string): RecoverySheet {
-  const { names = {}, dependsOn } = fragment
+  const { names, dependsOn } = fragment
   const text = messages.recoverySheet
   const restore = text.restore(messages.quoted(messages.recoveryCode.restoreTitle))
   const sections = [

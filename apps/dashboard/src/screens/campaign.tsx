@@ -37,7 +37,7 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
   const results = work.counts.accepted
   const save = async (agent: ControlClient): Promise<void> => {
     const file = `askee-${campaign.id.slice(0, 8)}`
-    // Earlier versions did not record the format. The archive is right for both.
+    // A stored job may lack its format. The archive is right for both.
     const isPlain =
       work.campaigns.length === 1 && (campaign.job === undefined || campaign.job.format === 'task')
     if (isPlain) saveFile(`${file}.jsonl`, linesOf(await agent.campaign(id)), 'application/jsonl')

@@ -33,8 +33,8 @@ export function NetworkScreen(): JSX.Element {
   const personality = usePolledQuery((agent) => agent.personality())
   const [selected, select] = useState<string>()
   if (value === undefined) return <Loading error={error} />
-  const { peers, connections, node, addresses, firstPeers = [], paths = [] } = value
-  const open = connections?.open ?? peers.length
+  const { peers, connections, node, addresses, firstPeers, paths } = value
+  const { open } = connections
   const text = messages.network
   const projects = new Map(
     consents.map(({ requester, name, purpose }) => [requester, requesterName(name ?? purpose)]),

@@ -77,7 +77,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
   const rules = draft ?? saved.rules
   const isChanged = serialize(rules) !== serialize(saved.rules)
   const tried = usePreview(isChanged ? rules : undefined)
-  const { lastWeek, contradictions, origin, unmeasured = [] } = tried.view ?? saved
+  const { lastWeek, contradictions, origin, unmeasured } = tried.view ?? saved
   const text = messages.rules
   useEffect(() => {
     if (!isChanged) setDraft(undefined)

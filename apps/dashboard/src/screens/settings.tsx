@@ -79,7 +79,7 @@ export function SettingsScreen({ id }: { id: string }): JSX.Element {
                 id="fragments"
                 label={text.fragments({
                   most: `${count(personality.value.fragments.others.maxBytes / 2 ** 20)} MiB`,
-                  disk: `${count((personality.value.fragments.lasting?.others.maxBytes ?? 2 ** 20) / 2 ** 20)} MiB`,
+                  disk: `${count(personality.value.fragments.lasting.others.maxBytes / 2 ** 20)} MiB`,
                 })}
                 value={personality.value.fragments.setting}
                 options={optionsOf(text.keeping)}

@@ -57,7 +57,7 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
     if (tick !== undefined) own.reload()
   }, [tick])
   // Neither do most alarms.
-  const polledAlarms = status.value?.alarms?.map(({ id }) => id).join()
+  const polledAlarms = status.value?.alarms.map(({ id }) => id).join()
   useEffect(() => {
     if (value && polledAlarms !== undefined && polledAlarms !== value.alarms.map(({ id }) => id).join())
       reload()
@@ -124,7 +124,7 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
         />
       )}
       {!hasRunningJob && lists}
-      {isVolunteer && live.length > 0 && <MeshFacts peers={status.value?.connections?.open} />}
+      {isVolunteer && live.length > 0 && <MeshFacts peers={status.value?.connections.open} />}
 
       <div class="folds">
         {isVolunteer && <RecoveryCodeSection isReminder />}

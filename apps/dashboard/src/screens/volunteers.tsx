@@ -191,7 +191,7 @@ function Row({ volunteer }: { volunteer: VolunteerView }): JSX.Element {
   const { columns, states, exclusions } = messages.volunteers
   const { node, state, cpus, taskTimeMs, lastSeen, transfers: [transfer] = [] } = volunteer
   const name = volunteerName(volunteer)
-  const exclusion = lookUp(exclusions, volunteer.standing?.status ?? '')
+  const exclusion = lookUp(exclusions, volunteer.standing.status)
   return (
     <tr>
       <th scope="row">

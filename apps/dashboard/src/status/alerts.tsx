@@ -13,7 +13,7 @@ const REFUSAL_NOTICE_MS = HOUR
 /** The problems of this computer that its owner must act on, other than alarms. */
 export function StatusAlerts({ status }: { status: NodeStatusView }): JSX.Element {
   const { upgradedTo, connections, firstPeers, certificateProblem } = status
-  const isTurningAway = Date.now() - (connections?.lastRefusedAt ?? 0) < REFUSAL_NOTICE_MS
+  const isTurningAway = Date.now() - (connections.lastRefusedAt ?? 0) < REFUSAL_NOTICE_MS
   return (
     <>
       {upgradedTo !== undefined && (
@@ -28,13 +28,13 @@ export function StatusAlerts({ status }: { status: NodeStatusView }): JSX.Elemen
           <ShellCommand>askee serve --check</ShellCommand>
         </div>
       )}
-      {status.expiries?.map((expiry) => (
+      {status.expiries.map((expiry) => (
         <ExpiryAlert key={expiry.id} expiry={expiry} />
       ))}
       {status.volunteerWarnings !== undefined && <VolunteerWarnings />}
       <BlockedPeersNotice status={status} />
       {isTurningAway && <ConnectionLimitAlert connections={connections} />}
-      {connections?.open === 0 && firstPeers?.some((peer) => peer.state === 'failed') && (
+      {connections.open === 0 && firstPeers.some((peer) => peer.state === 'failed') && (
         <p class="error" role="status">
           {messages.now.unreachable} <a href="#network">{messages.nav.network}</a>.
         </p>

@@ -16,7 +16,7 @@ const WATTS = [5, 15] as const
 const MIN_CHART_MS = HOUR
 
 /** What this computer has finished for others, and what that took. */
-export function Usage({ traffic }: { traffic: NodeStatusView['traffic'] }): JSX.Element {
+export function Usage({ traffic }: { traffic: NodeStatusView['traffic'] | undefined }): JSX.Element {
   const projects = useAgentQuery((agent) => agent.projects()).value ?? []
   const quarters = useAgentQuery((agent) => agent.activity()).value?.quarters ?? []
   const tasks = projects.reduce((sum, { totals }) => sum + totals.tasks, 0)
@@ -38,6 +38,7 @@ export function Usage({ traffic }: { traffic: NodeStatusView['traffic'] }): JSX.
           <span class="quiet">{text.assumed({ least: WATTS[0], most: WATTS[1] })}</span>
         </p>
       </Section>
+
       {traffic !== undefined && (
         <ListSection title={text.traffic}>
           <ListRow

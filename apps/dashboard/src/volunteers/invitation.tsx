@@ -53,15 +53,14 @@ export function OwnInvitation(props: OwnInvitationProps): JSX.Element {
           <b>{messages.quoted(purpose)}</b>
         </p>
         <Validity invitation={invitation} />
-        {limits !== undefined && (
-          <p class="quiet small">
-            {messages.prompt.terms.limits({
-              memory: megabytes(limits.ramMbMax),
-              disk: count(limits.storageGbMax),
-              network: count(limits.bandwidthMbpsMax),
-            })}
-          </p>
-        )}
+
+        <p class="quiet small">
+          {messages.prompt.terms.limits({
+            memory: megabytes(limits.ramMbMax),
+            disk: count(limits.storageGbMax),
+            network: count(limits.bandwidthMbpsMax),
+          })}
+        </p>
         {secret !== undefined && (
           <p>{text.secret({ machines: secret.machines, places: secret.maxMachines ?? 0 })}</p>
         )}

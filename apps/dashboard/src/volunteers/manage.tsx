@@ -32,8 +32,8 @@ export function describeFaultyHosts(hosts: readonly string[]): string {
 /** The reason and the end of a standing that the volunteer's state does not explain. */
 function describeStanding({ standing, faultyHosts }: VolunteerView): string | undefined {
   if (faultyHosts) return describeFaultyHosts(faultyHosts)
-  const reason = lookUp(messages.admission.standings, standing?.status ?? '')
-  return reason && standing?.until ? `${reason} ${messages.why.excludedUntil(standing.until)}` : reason
+  const reason = lookUp(messages.admission.standings, standing.status)
+  return reason && standing.until ? `${reason} ${messages.why.excludedUntil(standing.until)}` : reason
 }
 
 /** The computers that wait for approval. */

@@ -6,7 +6,7 @@ import {
   REPAIR_REQUESTED_FILE,
   type WorkStateView,
 } from '@askee/client'
-import { errorCode, systemClock, systemTimers } from '@askee/core'
+import { errorCode, errorText, systemClock, systemTimers } from '@askee/core'
 import { type AgentLaunchSettings, startAgentProcess } from './process.ts'
 import type { AgentStatus } from './status.ts'
 
@@ -107,14 +107,10 @@ export function monitorAgent(
     const [state, consents, expiring, { quiet, pluggedInOnly }, practice, alarms] = await Promise.all([
       client.state(),
       client.consents('all'),
-      // An older agent, which may outlive an upgrade of the app, lacks this route.
-      client.expiringConsents().catch((error: unknown) => {
-        if (errorCode(error) === 'consent/unknown') return []
-        throw error
-      }),
+      client.expiringConsents(),
       client.rules(),
-      client.practice().catch(ignoreMissingRoute),
-      client.alarms().catch(ignoreMissingRoute),
+      client.practice(),
+      client.alarms(),
     ])
     // This response is stale: the agent may have exited or been replaced since.
     if (sequence < minSequence) return poll()
@@ -129,7 +125,7 @@ export function monitorAgent(
       consents,
       expiring,
       switches: { quiet, pluggedInOnly },
-      ...(alarms !== null && alarms.length > 0 && { alarms }),
+      ...(alarms.length > 0 && { alarms }),
       ...(practice !== null &&
         practice.work !== 'none' && {
           practice: { name: practice.name, consent: practice.consent, work: practice.work },
@@ -162,8 +158,14 @@ export function monitorAgent(
           if (isClosed) return
           if (type === 'state') await poll()
         }
-      } catch {
-        // The agent is unreachable, or its response was cut off.
+      } catch (error) {
+        // Any other error means that the agent is unreachable, or that its response was cut off.
+        if (errorCode(error) === 'client/older-agent') {
+          if (status.agent !== 'gone')
+            setStatus({ agent: 'gone', since: systemClock.now(), why: errorText(error), willRestart: false })
+          await systemTimers.sleep(RETRY_PERIOD_MS)
+          continue
+        }
       }
       if (isFirst && shouldStart) start()
       isFirst = false
@@ -216,11 +218,6 @@ export function monitorAgent(
       cancelRestart()
     },
   }
-}
-
-function ignoreMissingRoute(error: unknown): null {
-  if (errorCode(error) === 'control/not-found') return null
-  throw error
 }
 
 function isIdle({ state, reasons }: WorkStateView): boolean {

@@ -216,8 +216,8 @@ function revokeItems(status: AgentStatus, messages: Messages): TrayItem[] {
 }
 
 function ruleItems(status: AgentStatus, { tray }: Messages): TrayItem[] {
-  const { quiet, pluggedInOnly } = status.agent === 'answers' ? status.switches : {}
-  if (quiet === undefined || pluggedInOnly === undefined) return []
+  if (status.agent !== 'answers') return []
+  const { quiet, pluggedInOnly } = status.switches
   return [
     checkbox(tray.pluggedInOnly, pluggedInOnly, { type: 'rules', change: { pluggedInOnly: !pluggedInOnly } }),
     checkbox(tray.quiet, quiet, { type: 'rules', change: { quiet: !quiet } }),

@@ -117,11 +117,11 @@ const participationSchema = z.object({
     z.object({
       requester: z.string(),
       status: z.enum(ADMISSION_STATUSES),
-      standing: ownStandingSchema.optional(),
+      standing: ownStandingSchema,
     }),
   ),
-  /** The connected projects whose answer is awaited. Older agents omit it, and each `standing`. */
-  asking: z.array(z.string()).optional(),
+  /** The connected projects whose answer is awaited. */
+  asking: z.array(z.string()),
 })
 export type ParticipationView = z.output<typeof participationSchema>
 
@@ -149,11 +149,11 @@ export const admissionRoutes = {
     summary:
       'Approves, removes, blocks, readmits, forgets or labels a volunteer, or marks it as this project’s own',
     body: volunteerChangeSchema,
-    /** The volunteer after the change. Older agents return only `node`. */
+    /** The volunteer after the change. */
     response: z.object({
       node: z.string(),
-      standing: standingSchema.optional(),
-      own: z.boolean().optional(),
+      standing: standingSchema,
+      own: z.boolean(),
     }),
   }),
   participation: get('/v1/participation', {

@@ -124,8 +124,8 @@ export const auditVerificationSchema = z.object({
   verdict: z.enum(['whole', 'unwitnessed', 'changed']),
   entries: auditIndexSchema,
   checkpoints: auditIndexSchema,
-  /** The number of valid seals, which are the last signatures of the log's retired keys. Agents of version 0.1.0 omit it. */
-  seals: auditIndexSchema.default(0),
+  /** The number of valid seals, which are the last signatures of the log's retired keys. */
+  seals: auditIndexSchema,
   /**
    * The result of checking the log against a signing key that the user noted down earlier, or null if the request had no key.
    * - `size`: how many entries that key and its successors signed.

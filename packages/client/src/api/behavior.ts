@@ -7,8 +7,8 @@ const tier = z.union([z.literal(1), z.literal(2), z.literal(3)])
 export const behaviorListSchema = z.array(
   z.object({
     peer: z.string(),
-    /** The partner's name, as untrusted text. Older agents omit it. */
-    name: z.string().nullable().optional(),
+    /** The partner's name, as untrusted text. */
+    name: z.string().nullable(),
     /**
      * The phase of impostor detection for this partner. `genesis`: the two nodes share no secret yet. `baseline`: their first
      * day with a secret, in which no alarms are raised. `active`: impostors raise alarms.
@@ -94,8 +94,8 @@ const telemetrySchema = z.object({
       first: z.array(z.object({ line: z.number(), why: z.string() })),
     }),
   ),
-  /** The files that are not read, each with the reason. Agents up to 0.6.0 omit it. */
-  skipped: z.array(z.object({ file: z.string(), why: z.string() })).optional(),
+  /** The files that are not read, each with the reason. */
+  skipped: z.array(z.object({ file: z.string(), why: z.string() })),
 })
 export type TelemetryView = z.output<typeof telemetrySchema>
 

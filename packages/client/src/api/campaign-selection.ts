@@ -4,10 +4,7 @@ import { z } from 'zod'
 /** With idempotency keys of the greatest length, a URL stays within Node's 16 KiB for headers. */
 const MAX_NAMES_PER_REQUEST = 50
 
-/**
- * The running campaigns, or all campaigns of the jobs that have one of these campaign ids or idempotency keys. Agents up to 0.6.0
- * ignore it and list all.
- */
+/** The running campaigns, or all campaigns of the jobs that have one of these campaign ids or idempotency keys. */
 export type CampaignSelection = 'running' | readonly string[]
 
 export const campaignSelectionSchema = z.object({

@@ -94,7 +94,7 @@ export const campaignSubmissionSchema = z.strictObject({
    */
   limits: z.enum(['required', 'ceilings']).optional(),
   /**
-   * With `limits: 'ceilings'`: the fixed limits for volunteers whose version of Askee is too old to support ceilings. The
+   * With `limits: 'ceilings'`: the fixed limits that the inner manifest states. The
    * memory limit applies only to WASI programs. Default: `resources`.
    */
   baseline: taskResourcesSchema.pick({ memoryBytes: true, wallTimeMs: true }).optional(),
@@ -122,8 +122,8 @@ export const preparedProgramSchema = z.object({
   kind: z.enum(['program', 'task']),
   /** The network functions that the program imports. Tasks have no network. */
   networkFunctions: z.array(z.string()),
-  /** Warnings that the program's tasks may give wrong results, each with a remedy. Older agents omit them. */
-  warnings: z.array(z.string()).optional(),
+  /** Warnings that the program's tasks may give wrong results, each with a remedy. */
+  warnings: z.array(z.string()),
 })
 
 /** Why volunteers could not compute a task. */
@@ -134,7 +134,7 @@ export const taskFailureSchema = z.object({
   code: z.string(),
   /** The cause as a human-readable phrase. */
   message: z.string(),
-  /** Reported CPU time of the failed attempt. Omitted if under a second or if the volunteer's version is too old. */
+  /** Reported CPU time of the failed attempt. Omitted if under a second. */
   cpuTimeMs: z.number().optional(),
   /** How many volunteers failed to compute the task. */
   volunteers: z.number().int(),
@@ -170,7 +170,7 @@ export const taskSchema = z.object({
   failure: taskFailureSchema.optional(),
   /** The task's progress. It is present from a few seconds after the task starts until the task has ended. */
   progress: taskProgressSchema.optional(),
-  /** Reported CPU time of the accepted result. Omitted if under a second or if the volunteer's version is too old. */
+  /** Reported CPU time of the accepted result. Omitted if under a second. */
   cpuTimeMs: z.number().optional(),
   /** The highest `f` that the result satisfies: one less than its votes, or 10 if this node or an own machine computed it. */
   tolerates: z.number().int().optional(),
@@ -225,7 +225,7 @@ export const campaignSchema = z.object({
   tasks: z.array(taskSchema),
   accused: z.array(z.object({ node: z.string(), task: z.string(), lease: z.string(), offence })),
   credit: z.record(z.string(), decimalStringSchema),
-  /** How a publication may identify each node of `credit` now. A name is untrusted text. Agents up to 0.5.0 omit it. */
+  /** How a publication may identify each node of `credit` now. A name is untrusted text. Only a view with `credit` has it. */
   attribution: z
     .record(z.string(), z.object({ name: z.string().nullable(), mayShowId: z.boolean() }))
     .optional(),
@@ -240,8 +240,8 @@ const campaignSummarySchema = z.object({
   volunteers: volunteerCountsSchema,
   tasks: z.number().int(),
   accepted: z.number().int(),
-  /** Counts without the replaced tasks. An accepted task has `failed` if its program did. Older agents omit them. */
-  outcomes: z.object({ tasks: z.int(), succeeded: z.int(), failed: z.int(), outputs: z.int() }).optional(),
+  /** Counts without the replaced tasks. An accepted task has `failed` if its program did. */
+  outcomes: z.object({ tasks: z.int(), succeeded: z.int(), failed: z.int(), outputs: z.int() }),
   ended: z.number().optional(),
   /** Set once a client has confirmed that it received all results. */
   fetched: z.literal(true).optional(),
@@ -292,7 +292,7 @@ export const resultStreamLineSchema = z.discriminatedUnion('type', [
     digest: hexDigestSchema,
     /** The output in base64, or null if it is large and must be fetched by its digest. */
     output: z.string().nullable(),
-    /** The fuel that the task used, as a decimal string. Older agents omit it. */
+    /** The fuel that the task used, as a decimal string. Absent in the results of a record. */
     fuel: z.string().optional(),
     cpuTimeMs: taskSchema.shape.cpuTimeMs,
     corrected: taskSchema.shape.corrected,

@@ -28,8 +28,8 @@ export const complianceReportSchema = z.object({
       id: z.string(),
       title: z.string(),
       findings: z.array(finding),
-      /** The controls that were checked, and the main ones that a log cannot show. Agents before 0.4.0 send neither. */
-      checked: z.array(z.string()).optional(),
+      /** The controls that were checked, and the main ones that a log cannot show. */
+      checked: z.array(z.string()),
       unchecked: z.array(z.string()).optional(),
     }),
   ),

@@ -82,14 +82,14 @@ export const consentPreviewSchema = z.object({
   textDigest: hexDigestSchema,
   /** How these terms differ from the requester's live consent, or null if the requester has no live consent. */
   differences: z.array(termDifferenceSchema).nullable(),
-  /** The consents that end when these terms are agreed to. Older agents omit it. */
+  /** The consents that end when these terms are agreed to. Only the review of an invitation has it. */
   replaces: z.array(z.string()).optional(),
   /** Whether the domain that the requester claims really lists the requester. Only a lookup within the last day counts. */
   domainConfirmed: z.boolean().default(false),
-  /** This machine's CPUs, and how many of them these terms and the current rules allow together. Older agents omit it. */
-  processors: z.object({ total: z.number().int(), away: z.number(), here: z.number() }).optional(),
-  /** The hosts of the relays, and the STUN server, that the text names. Older agents omit it. */
-  intermediaries: z.object({ relays: z.array(z.string()), stun: z.string().optional() }).optional(),
+  /** This machine's CPUs, and how many of them these terms and the current rules allow together. */
+  processors: z.object({ total: z.number().int(), away: z.number(), here: z.number() }),
+  /** The hosts of the relays, and the STUN server, that the text names. */
+  intermediaries: z.object({ relays: z.array(z.string()), stun: z.string().optional() }),
 })
 export type ConsentPreviewView = z.output<typeof consentPreviewSchema>
 

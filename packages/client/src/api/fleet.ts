@@ -14,8 +14,8 @@ export const fleetSchema = z.object({
       service: z.string(),
       /** The number and time of the fleet's current policy, or null until the first policy arrives. */
       policy: z.object({ number: z.number(), at: z.number() }).nullable(),
-      /** The operator's last order to enter or leave paranoid mode, or null. Older agents omit it. */
-      alert: z.object({ action: z.enum(['enter', 'leave']), at: z.number(), reason: z.string() }).nullish(),
+      /** The operator's last order to enter or leave paranoid mode, or null. */
+      alert: z.object({ action: z.enum(['enter', 'leave']), at: z.number(), reason: z.string() }).nullable(),
       /** When the fleet's server last responded, or null if it never did. */
       seen: z.number().nullable(),
       /** Messages about parts of the policy that could not be applied, or about why the fleet's server is unreachable. */

@@ -13,8 +13,7 @@ export const hardwareRoutes = {
         here: z.number(),
       }),
       memory: z.object({ totalBytes: z.number(), allowedBytes: z.number() }),
-      /** Agents up to 0.6.0 omit it. */
-      hasBattery: z.boolean().optional(),
+      hasBattery: z.boolean(),
       /** Minutes without input after which the user counts as away; null on an unattended machine. */
       awayAfter: z.number().nullable(),
     }),

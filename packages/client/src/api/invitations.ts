@@ -44,16 +44,16 @@ export const ownInvitationSchema = z.object({
   code: z.string(),
   /** From where the address in `code` can be reached. Volunteers elsewhere cannot use the short link. */
   reach: z.enum(['internet', 'network', 'machine']),
-  /** Whether that address is a relay's, declared by `--announce` or `--relay`, or neither. Older agents omit it. */
-  route: z.enum(['relay', 'declared', 'direct']).optional(),
+  /** Whether that address is a relay's, declared by `--announce` or `--relay`, or neither. */
+  route: z.enum(['relay', 'declared', 'direct']),
   /** The invitation's web page, if this node serves one. */
   page: z.string().optional(),
   /** The deadline for accepting the invitation. */
   expires: z.number(),
   purpose: z.string(),
   kinds: consentSchema.shape.kinds,
-  /** The limits that the invitation asks for. Older agents omit them. */
-  limits: consentSchema.shape.limits.optional(),
+  /** The limits that the invitation asks for. */
+  limits: consentSchema.shape.limits,
   name: z.string().nullable(),
   domain: z.string().nullable(),
   created: z.number(),

@@ -33,7 +33,7 @@ export const jobSettingsSchema = z.strictObject({
 })
 export type JobSettings = z.output<typeof jobSettingsSchema>
 
-/** The job's name in the queue, which volunteers do not see. It is not in the settings, because 0.3.0 parses those strictly. */
+/** The job's name in the queue, which volunteers do not see. It is not one of the stored settings. */
 const name = z.string().min(1).max(MAX_CAMPAIGN_NAME_LENGTH).optional()
 
 const jobSummarySchema = z.object({
@@ -57,8 +57,8 @@ export type JobSummaryView = z.output<typeof jobSummarySchema>
 const jobSchema = jobSummarySchema.extend({
   /** The name of each task's result, by campaign ID and task index. A resubmitted task is listed only in its last campaign. */
   names: z.record(z.string(), z.record(z.string(), z.string())),
-  /** Whether each task has an input file. Older agents omit it. */
-  hasInputs: z.boolean().optional(),
+  /** Whether each task has an input file. */
+  hasInputs: z.boolean(),
   /** Whether the last run ended with an error of its own, such as a refused submission. `log` has the reason. */
   isAborted: z.boolean().optional(),
   /** The last messages of the run. */

@@ -18,64 +18,60 @@ const usageSchema = z.object({ used: z.number(), allowed: z.number() })
 
 export const statusSchema = z.object({
   version: z.string(),
-  /** The names of the features that this agent has. Older agents omit it: use `hasAgentFeature`. */
-  features: z.array(z.string()).optional(),
+  /** The names of the features that this agent has. */
+  features: z.array(z.string()),
   /** The installed version, if it differs from the running one. It takes effect when the agent restarts. */
   upgradedTo: z.string().optional(),
-  /** The options that the agent was started with, typed or saved, each as `--name` or `--name=value`. Older agents omit it. */
+  /** The options that the agent was started with, typed or saved, each as `--name` or `--name=value`. Absent if no command started it. */
   options: z.array(z.string()).optional(),
-  /** The open alarms, the most urgent first. Older agents omit it. */
-  alarms: z.array(alarmSchema).optional(),
-  /** What expires soon or has just expired, the earliest first. Older agents omit it. */
-  expiries: z.array(expirySchema).optional(),
+  /** The open alarms, the most urgent first. */
+  alarms: z.array(alarmSchema),
+  /** What expires soon or has just expired, the earliest first. */
+  expiries: z.array(expirySchema),
   node: z.string(),
   owner: z.string(),
   /** The key that encrypts all other secrets on disk. */
   deviceKey: deviceKeySchema,
   addresses: z.array(z.string()),
-  /** A message for each configured address on which the agent cannot listen, with a remedy. Older agents omit it. */
-  listenProblems: z.array(z.string()).optional(),
+  /** A message for each configured address on which the agent cannot listen, with a remedy. */
+  listenProblems: z.array(z.string()),
   /** On a project's server: why its certificate was not renewed, or that it is about to expire. */
   certificateProblem: z.string().optional(),
   /** Other requesters' notices about this node's volunteers. Omitted if there are none. */
   volunteerWarnings: volunteerWarningsSchema.optional(),
   /** The connected peers, or as many of them as the query's `peers` asks for. */
   peers: z.array(z.string()),
-  /** The number of connected peers, and the limit. Older agents omit it. */
-  connections: z
-    .object({
-      open: z.number().int(),
-      limit: z.number().int(),
-      /** What sets the limit: `option`, `memory`, `file-descriptors` or `default`. More may be added. */
-      limitedBy: z.string(),
-      /** How many peers were refused or disconnected since start-up because the node was full. */
-      refused: z.number().int(),
-      lastRefusedAt: z.number().nullable(),
-      /** How the operator can raise the limit. */
-      remedy: z.string(),
-    })
-    .optional(),
-  /** The connection state of the bootstrap peers, including those from invitations. Older agents omit it. */
-  firstPeers: z
-    .array(
-      z.object({
-        address: z.string(),
-        state: z.enum(['connected', 'connecting', 'failed']),
-        /** For a failed connection, a stable name for the cause, such as `timeout` or `proxy-refused`. */
-        cause: z.string().optional(),
-        error: z.string().optional(),
-        remedy: z.string().optional(),
-      }),
-    )
-    .optional(),
-  /** The path to each peer, the worst first. The query's `peers` limits their number. Older agents omit it. */
-  paths: z.array(peerPathSchema).optional(),
+  /** The number of connected peers, and the limit. */
+  connections: z.object({
+    open: z.number().int(),
+    limit: z.number().int(),
+    /** What sets the limit: `option`, `memory`, `file-descriptors` or `default`. More may be added. */
+    limitedBy: z.string(),
+    /** How many peers were refused or disconnected since start-up because the node was full. */
+    refused: z.number().int(),
+    lastRefusedAt: z.number().nullable(),
+    /** How the operator can raise the limit. */
+    remedy: z.string(),
+  }),
+  /** The connection state of the bootstrap peers, including those from invitations. */
+  firstPeers: z.array(
+    z.object({
+      address: z.string(),
+      state: z.enum(['connected', 'connecting', 'failed']),
+      /** For a failed connection, a stable name for the cause, such as `timeout` or `proxy-refused`. */
+      cause: z.string().optional(),
+      error: z.string().optional(),
+      remedy: z.string().optional(),
+    }),
+  ),
+  /** The path to each peer, the worst first. The query's `peers` limits their number. */
+  paths: z.array(peerPathSchema),
   /** How many projects or volunteers can exchange no tasks with this node, and the path to one of them. Absent if there are none. */
   blockedPeers: z.object({ count: z.number().int(), example: peerPathSchema }).optional(),
-  /** The STUN servers that the user has named or agreed to. Older agents omit it. */
-  stunServers: z.array(z.string()).optional(),
-  /** Count and total size of this node's requests and their responses since start-up. Older agents omit it. */
-  exchanged: z.object({ messages: z.number().int(), bytes: z.number().int() }).optional(),
+  /** The STUN servers that the user has named or agreed to. */
+  stunServers: z.array(z.string()),
+  /** Count and total size of this node's requests and their responses since start-up. */
+  exchanged: z.object({ messages: z.number().int(), bytes: z.number().int() }),
   executor: z.object({
     name: z.string(),
     engine: z.string(),
@@ -106,33 +102,29 @@ export const statusSchema = z.object({
     failed: z.number().int(),
     refused: z.number().int(),
     credit: z.record(z.string(), decimalStringSchema),
-    /** CPU usage and limit of all tasks together, in percent of all CPUs. Older agents omit it. */
-    processor: usageSchema.optional(),
-    /** CPU time of tasks by requester in milliseconds, including earlier runs of the agent. Older agents omit it. */
-    worked: z.record(z.string(), z.number()).optional(),
+    /** CPU usage and limit of all tasks together, in percent of all CPUs. */
+    processor: usageSchema,
+    /** CPU time of tasks by requester in milliseconds, including earlier runs of the agent. */
+    worked: z.record(z.string(), z.number()),
   }),
   storage: z.object({ bytes: z.number(), maxBytes: z.number() }),
   /** The transfers of this node as a volunteer. Those of its own jobs are in `campaigns`. */
   transfers: transfersSchema,
-  /** The recent peak rate at which this node has sent data, or 0 if it is unknown. Older agents omit it. */
-  uploadBytesPerSecond: z.number().optional(),
-  /** Bytes sent and received by calendar month, and the monthly cap of the rules. Older agents omit it. */
-  traffic: z
-    .object({
-      monthBytes: z.number(),
-      previousMonthBytes: z.number(),
-      totalBytes: z.number(),
-      capBytes: z.number().nullable(),
-    })
-    .optional(),
+  /** The recent peak rate at which this node has sent data, or 0 if it is unknown. */
+  uploadBytesPerSecond: z.number(),
+  /** Bytes sent and received by calendar month, and the monthly cap of the rules. */
+  traffic: z.object({
+    monthBytes: z.number(),
+    previousMonthBytes: z.number(),
+    totalBytes: z.number(),
+    capBytes: z.number().nullable(),
+  }),
   /** Whether the rule `stay awake` keeps the machine awake now (`held`), or why not. Absent without that rule. */
   stayAwake: z.enum(['off', 'held', 'battery', 'unavailable']).optional(),
-  /** The number of backup targets, the time of the newest backup, and problems. Older agents omit it. */
-  backups: z
-    .object({ places: z.number().int(), newest: z.number().nullable(), alarms: z.array(z.string()) })
-    .optional(),
-  /** Messages about unusual uses of the user's keys in the last week. Older agents omit it. */
-  keyAlarms: z.array(z.string()).optional(),
+  /** The number of backup targets, the time of the newest backup, and problems. */
+  backups: z.object({ places: z.number().int(), newest: z.number().nullable(), alarms: z.array(z.string()) }),
+  /** Messages about unusual uses of the user's keys in the last week. */
+  keyAlarms: z.array(z.string()),
   /** Damaged files that the user has yet to acknowledge. Omitted if there are none. */
   damage: z.array(damageSchema).optional(),
   consents: z.object({
@@ -145,17 +137,15 @@ export const statusSchema = z.object({
         expires: z.number(),
         /** The number of tasks that are running under this consent. */
         running: z.number().int(),
-        /** Current resource usage and limits. Older agents omit it. */
-        use: z
-          .object({
-            /** The CPU use of the consent's busiest task, in percent of one CPU. `memoryBytes` also refers to a single task. */
-            processor: usageSchema,
-            memoryBytes: usageSchema,
-            storageBytes: usageSchema,
-            /** Traffic to and from the requester, averaged over a few seconds. */
-            bytesPerSecond: usageSchema,
-          })
-          .optional(),
+        /** Current resource usage and limits. */
+        use: z.object({
+          /** The CPU use of the consent's busiest task, in percent of one CPU. `memoryBytes` also refers to a single task. */
+          processor: usageSchema,
+          memoryBytes: usageSchema,
+          storageBytes: usageSchema,
+          /** Traffic to and from the requester, averaged over a few seconds. */
+          bytesPerSecond: usageSchema,
+        }),
       }),
     ),
     suspended: z.number().int(),
@@ -166,8 +156,8 @@ export const statusSchema = z.object({
   }),
   /** The campaigns that this node submitted. */
   campaigns: z.object({ running: campaignListSchema, over: z.number().int() }),
-  /** Whether any job was submitted under the project's admission mode. Absent up to 0.6.0. */
-  hasUsedAdmission: z.boolean().optional(),
+  /** Whether any job was submitted under the project's admission mode. */
+  hasUsedAdmission: z.boolean(),
   audit: auditHealthSchema,
 })
 export type NodeStatusView = z.output<typeof statusSchema>

@@ -35,7 +35,6 @@ export type FragmentShortage = z.output<typeof shortageSchema>
 
 const heldSchema = z.object({ count: z.number().int(), bytes: z.number().int(), maxBytes: z.number().int() })
 
-/** Agents up to 0.5.0 omit the optional fields. */
 export const lastingFragmentSchema = z.object({
   /** Whether the user has asked for a recovery code or shares. Until then no lasting fragment leaves this machine. */
   enabled: z.boolean(),
@@ -45,11 +44,11 @@ export const lastingFragmentSchema = z.object({
   at: z.number().nullable(),
   /** Whether that version has the present projects and rules. */
   upToDate: z.boolean(),
-  shortage: shortageSchema.nullable().optional(),
+  shortage: shortageSchema.nullable(),
   /** The names of this volunteer's projects, by node. */
-  names: z.record(z.string(), z.string()).optional(),
+  names: z.record(z.string(), z.string()),
   /** The machine to or through which every address in the recovery code leads, if there is only one. */
-  dependsOn: z.object({ node: z.string(), host: z.string() }).nullable().optional(),
+  dependsOn: z.object({ node: z.string(), host: z.string() }).nullable(),
   /** The projects and holders that have not yet confirmed that a replaced code is void. */
   oldCode: z
     .object({
@@ -58,8 +57,7 @@ export const lastingFragmentSchema = z.object({
       /** The projects in which it stays valid, because the standing there has been on several computers. */
       validIn: z.array(z.string()),
     })
-    .nullable()
-    .optional(),
+    .nullable(),
   /** The lasting fragments that this machine stores for peers, on disk. */
   others: heldSchema,
 })
@@ -107,8 +105,8 @@ export const personalitySchema = z.object({
     own: z.array(
       z.object({
         kind: z.string(),
-        /** The fragment's DHT key in hexadecimal. Older agents omit it. */
-        key: z.string().optional(),
+        /** The fragment's DHT key in hexadecimal. */
+        key: z.string(),
         holders: z.array(z.string()),
         wanted: z.number().int(),
         /** When the fragment was last distributed, or null while no peer stores it. */
@@ -116,8 +114,8 @@ export const personalitySchema = z.object({
         shortage: shortageSchema.nullable().optional(),
       }),
     ),
-    /** The fragment that the recovery code finds. Agents up to 0.5.0 omit it. */
-    lasting: lastingFragmentSchema.optional(),
+    /** The fragment that the recovery code finds. */
+    lasting: lastingFragmentSchema,
     /** The fragments that this machine stores for peers, in memory. */
     others: heldSchema,
   }),

@@ -59,7 +59,7 @@ const campaignProgressSchema = z.object({
   errors: z.array(
     z.object({ index: z.number().int(), exitCode: z.number().nullable(), stderr: z.string().optional() }),
   ),
-  /** Agents up to 0.5.0 return false while they scan the outputs for errors. The next request continues the scan. */
+  /** Always true. A client of 0.7.0 requires the field. */
   isComplete: z.boolean(),
 })
 export type CampaignProgressView = z.output<typeof campaignProgressSchema>
@@ -121,7 +121,7 @@ const runningProgressSchema = z.object({
   limitMs: z.number().optional(),
   /** The task's work so far as a fraction of the median work of the campaign's finished tasks. Null if none has finished. */
   estimate: z.number().nullable(),
-  /** The campaign's progress as reported by its requester. Null if the requester is unreachable or runs an older version. */
+  /** The campaign's progress as reported by its requester. Null if the requester is unreachable. */
   status: z.object({ tasks: z.number().int(), decided: z.number().int() }).nullable(),
 })
 export type RunningTaskProgressView = z.output<typeof runningProgressSchema>

@@ -22,7 +22,7 @@ const ownProjectSchema = z.object({
   signedProfile: z.string().nullable(),
   /** Newest first. */
   news: z.array(newsItemSchema),
-  /** The domain at which this node serves its invitations' pages. Only a server has one, and agents up to 0.6.0 omit it. */
+  /** The domain at which this node serves its invitations' pages. Only a server has one. */
   domain: z.string().optional(),
 })
 export type OwnProjectView = z.output<typeof ownProjectSchema>
@@ -41,14 +41,14 @@ const helpedJobSchema = z.object({
   purpose: z.string(),
   /** The tasks of the job that this computer finished. */
   contributed: z.int(),
-  /** As the project last reported it. Null if it never did, as with older versions. */
+  /** As the project last reported it. Null if it never did. */
   progress: jobProgressSchema.nullable(),
-  /** When this computer first worked for the job. Agents up to 0.6.0 omit it. */
+  /** When this computer first worked for the job, if that was recorded. */
   began: z.number().optional(),
   /** When this computer learned that the job had ended: the moment for thanks. */
   ended: z.number().nullable(),
-  /** This computer's latest tasks, a few hundred at most. Agents up to 0.5.0 omit it. */
-  own: z.array(ownTaskSchema).optional(),
+  /** This computer's latest tasks, a few hundred at most. */
+  own: z.array(ownTaskSchema),
 })
 
 /** A project that this computer has a consent for, or has worked for. All of its texts are untrusted. */
@@ -73,7 +73,7 @@ const projectSchema = z.object({
     /** How many of `tasks` this personality's earlier computers did. `cpuTimeMs` is this computer's alone. Omitted if 0. */
     inheritedTasks: z.int().optional(),
   }),
-  /** How the project rates this computer. Absent until it reports that, and `unsupported` if it runs 0.5.0 or older. */
+  /** How the project rates this computer. Absent until it reports that, and `unsupported` if it could not. */
   rating: z.union([ratingSchema, z.literal('unsupported')]).optional(),
   /** This computer's latest answer that has a verdict. `index` is the task's position in its job, and `at` the verdict's time. */
   lastVote: voteSchema.extend({ index: z.int(), at: z.number() }).optional(),

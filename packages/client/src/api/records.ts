@@ -13,8 +13,8 @@ export const recordOptionsSchema = z.strictObject({
 })
 
 const savingOptionsSchema = recordOptionsSchema.extend({
-  /** The version of the format. Default: 1, the only one that a client of 0.6.0 can save. Needs the feature `record-listing`. */
-  version: z.literal([1, 2]).optional(),
+  /** The version of the format. */
+  version: z.literal(2, 'only version 2 of the record format is written').optional(),
 })
 
 const listingOptionsSchema = recordOptionsSchema.extend({

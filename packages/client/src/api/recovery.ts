@@ -41,9 +41,7 @@ export const recoveryStatusSchema = z.object({
       /** The standby's last heartbeat, or null if there was none yet. */
       seen: z.object({ name: z.string(), at: z.number() }).nullable(),
     })
-    .nullable()
-    // Older agents omit this field.
-    .default(null),
+    .nullable(),
 })
 export type RecoveryStatusView = z.output<typeof recoveryStatusSchema>
 

@@ -20,15 +20,15 @@ export const rulesViewSchema = z.object({
   rules: rulesSchema,
   /** The same rules as the text of a rules file. */
   text: z.string(),
-  /** Whether tasks use at most a quarter of the CPUs, and whether they wait on battery. Older agents omit both. */
-  quiet: z.boolean().optional(),
-  pluggedInOnly: z.boolean().optional(),
+  /** Whether tasks use at most a quarter of the CPUs, and whether they wait on battery. */
+  quiet: z.boolean(),
+  pluggedInOnly: z.boolean(),
   /** Who set the rules: `person` for the user, or `default` if the user has set none. */
   origin: z.enum(['default', 'person']),
   /** Codes for rules that conflict or leave no time to work. Clients display unknown codes unchanged. */
   contradictions: z.array(z.union([z.enum(RULE_WARNING_CODES), z.string()])),
-  /** The keys of the rules that have no effect, because the agent cannot measure their signals. Older agents omit it. */
-  unmeasured: z.array(z.string()).optional(),
+  /** The keys of the rules that have no effect, because the agent cannot measure their signals. */
+  unmeasured: z.array(z.string()),
   /** Milliseconds in the last seven days: `recorded` is the time with recorded signals, `allowed` the part that allowed work. */
   lastWeek: z.object({ allowed: z.number(), recorded: z.number() }),
 })

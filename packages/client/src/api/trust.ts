@@ -26,7 +26,7 @@ const trustedNodeSchema = z.object({
   }),
   /**
    * The median of other requesters' reports about this node. A report counts only if its author is followed or has computed correct
-   * results for this agent. Omitted if there are too few such reports. Agents of version 0.1 always omit it.
+   * results for this agent. Omitted if there are too few such reports.
    */
   heard: z.object({ observers: z.number().int(), right: z.number(), wrong: z.number() }).optional(),
   /** Whether there is a fraud proof that anybody can verify. */
@@ -77,8 +77,8 @@ const rankSchema = z.object({
 export const trustHistorySchema = trustedNodeSchema.extend({
   /** Zone changes, oldest first. */
   changes: z.array(changeSchema),
-  /** The node's rank when tasks are assigned. Null if it has offered no work since this agent started. Older agents omit it. */
-  asked: rankSchema.nullish(),
+  /** The node's rank when tasks are assigned. Null if it has offered no work since this agent started. */
+  asked: rankSchema.nullable(),
   /** Its latest answer that has a verdict, as the volunteer sees it. Absent if there was none since this agent started. */
   lastVote: voteSchema.optional(),
 })

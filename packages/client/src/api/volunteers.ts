@@ -52,7 +52,7 @@ const volunteerSchema = z.object({
   taskTimeMs: z.number(),
   /** When it was last connected. */
   lastSeen: z.number(),
-  /** When its consent ends or ended. Null for a browser tab or a release up to 0.6.0 that has not offered work yet. */
+  /** When its consent ends or ended. Null for a browser tab that has not offered work yet. */
   consentEnds: z.number().nullable(),
   /** Set if that consent expires soon or has just expired. */
   nearExpiry: z.literal(true).optional(),
@@ -60,10 +60,10 @@ const volunteerSchema = z.object({
   name: z.string().optional(),
   /** The researcher's label for it. */
   label: z.string().optional(),
-  /** Whether the project admits it, or why not. Older agents omit it. */
-  admission: z.enum(ADMISSION_STATUSES).optional(),
-  /** Whether it gets work, why not, until when, and what changes that. Older agents omit it. */
-  standing: standingSchema.optional(),
+  /** Whether the project admits it, or why not. */
+  admission: z.enum(ADMISSION_STATUSES),
+  /** Whether it gets work, why not, until when, and what changes that. */
+  standing: standingSchema,
   /** Set if the researcher approved it. */
   approved: z.literal(true).optional(),
   /** The ID of the private invitation with which it joined. */

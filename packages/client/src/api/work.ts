@@ -47,10 +47,10 @@ export const runningTaskSchema = z.object({
   purpose: z.string(),
   kind: z.string(),
   since: at,
-  /** The task's time limit in milliseconds. Older agents omit it. */
-  limitMs: z.number().optional(),
-  /** When the task reaches its time limit, or null until it runs. Older agents omit it. */
-  ends: at.nullable().optional(),
+  /** The task's time limit in milliseconds. */
+  limitMs: z.number(),
+  /** When the task reaches its time limit, or null until it runs. */
+  ends: at.nullable(),
   /** The consent's ID for `/v1/consents/:id`. */
   consent: z.string(),
 })
@@ -91,8 +91,8 @@ const quarterSchema = z.object({
   worked: z.number(),
   paused: z.number(),
   waited: z.number(),
-  /** The `waited` time, broken down by the code of the main reason for waiting. Older agents omit it. */
-  reasons: z.record(z.string(), z.number()).optional(),
+  /** The `waited` time, broken down by the code of the main reason for waiting. */
+  reasons: z.record(z.string(), z.number()),
 })
 export type QuarterHourActivityView = z.output<typeof quarterSchema>
 

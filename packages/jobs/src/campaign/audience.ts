@@ -3,7 +3,6 @@ import {
   type ControlClient,
   describeAdmission,
   findVolunteerShortage,
-  hasAgentFeature,
   type NodeStatusView,
   SHORTAGE_PEERS,
 } from '@askee/client'
@@ -19,9 +18,8 @@ export async function listAudienceNotes(
   options: CampaignOptions,
   tasks: number,
 ): Promise<JobNotice[]> {
-  if (!hasAgentFeature(status, 'admission')) return []
   const notes: JobNotice[] = []
-  if (options.admit === undefined && (await isFirstJob(client, status)))
+  if (options.admit === undefined && !status.hasUsedAdmission)
     notes.push(note('admission', describeAdmission((await client.admission()).mode)))
   for (const advice of [await noteShortage(client, options), await adviseAdaptive(client, options, tasks)])
     if (advice !== undefined) notes.push(advice)
@@ -50,10 +48,4 @@ async function noteShortage(client: ControlClient, options: CampaignOptions): Pr
   - mark a computer as yours, so that it works alone: askee volunteers own VOLUNTEER
   - trust ${trusted}: ${lower}${reuse}`,
   )
-}
-
-/** Jobs with a mode of their own do not count, nor do those of versions without admission, which recorded no format. */
-async function isFirstJob(client: ControlClient, { hasUsedAdmission }: NodeStatusView): Promise<boolean> {
-  if (hasUsedAdmission !== undefined) return !hasUsedAdmission
-  return (await client.campaigns()).every(({ job, admission }) => !job?.format || admission)
 }

@@ -2,11 +2,9 @@
 import { INVITATION_LIMITS } from '@askee/consent/terms'
 import { HOUR, MIB } from '@askee/core/units'
 import type { ExecutionLimits } from '@askee/sandbox'
-import { type Emit, warning } from '../events.ts'
 import type { CampaignOptions } from '../options.ts'
 import {
   DEFAULT_LIMIT_OPTIONS,
-  DEFAULT_OUTPUT_KB,
   MAX_MEMORY_MB,
   MAX_OUTPUT_KB,
   type MemoryAndTimeLimits,
@@ -38,17 +36,4 @@ async function invitedLimits(work: CampaignTerms | undefined): Promise<MemoryAnd
   if (invited.timeMs <= DEFAULT_INVITATION_LIMITS.timeMs) return { memoryBytes, timeMs: invited.timeMs }
   const { MAX_DURATION_BY_KIND } = await import('@askee/compute')
   return { memoryBytes, timeMs: Math.min(invited.timeMs, MAX_DURATION_BY_KIND[kind]) }
-}
-
-/** Lowers a default output limit to what nodes without the feature `large-outputs` accept, so that they still get tasks. */
-export function limitOutputForOlderNodes(
-  limits: ExecutionLimits,
-  options: CampaignOptions,
-  emit: Emit,
-): ExecutionLimits {
-  const outputBytes = DEFAULT_OUTPUT_KB * 1024
-  if (options.outputKb !== undefined || limits.outputBytes <= outputBytes) return limits
-  const text = `your agent or one of its peers runs an older version, so a task may write only ${outputBytes / MIB} MiB. --output-kb ${MAX_OUTPUT_KB} allows more, and leaves out volunteers that are too old for it`
-  emit(warning('output-limit', text))
-  return { ...limits, outputBytes }
 }

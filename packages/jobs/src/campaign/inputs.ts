@@ -3,7 +3,7 @@ import { channel } from 'node:diagnostics_channel'
 import { createReadStream, readFileSync, type Stats, statSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import { type CampaignSubmission, type ControlClient, hasAgentFeature } from '@askee/client'
+import type { CampaignSubmission, ControlClient } from '@askee/client'
 import { AskeeError, digestOf } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
@@ -15,8 +15,6 @@ export const MAX_INPUT_BYTES = 256 * MIB
 export const MAX_INLINE_INPUT_BYTES = 16 * 1024
 /** Maximum total size of the inline inputs of one request. */
 export const MAX_INLINE_TOTAL_BYTES = 32 * MIB
-/** Maximum total size of inline inputs that agents of earlier versions accept. */
-export const LEGACY_MAX_INLINE_TOTAL_BYTES = 3 * MIB
 /** The agent rounds the disk space of each input up to whole file system blocks of at least this size. */
 const DISK_BLOCK_BYTES = 4096
 /** The number of concurrent uploads, so that reading some inputs overlaps with the agent storing others. */
@@ -158,18 +156,13 @@ export async function sendInputs(
 
 async function upload(client: ControlClient, inputs: readonly CampaignInput[], emit: Emit): Promise<void> {
   await assertInputsFitStorage(client, inputs)
-  const canHash =
-    inputs.some((one) => 'upload' in one) && hasAgentFeature(await client.status(undefined, 0), 'inputs')
   const send: InputUploader = async (parts) => {
     if ('digest' in parts) {
       await client.sendBlock(parts.digest, parts.length, piecesOf(parts))
       return parts.digest
     }
     const length = parts.reduce((sum, part) => sum + part.byteLength, 0)
-    if (canHash) return client.sendInput(length, Readable.from(parts))
-    const digest = parts.reduce((hash, part) => hash.update(part), createHash('sha256')).digest('hex')
-    await client.sendBlock(digest, length, Readable.from(parts))
-    return digest
+    return client.sendInput(length, Readable.from(parts))
   }
   // Each upload may hold its whole input in memory.
   const parallel = inputs.some(({ length }) => length > MAX_INPUT_BYTES / PARALLEL_UPLOADS)

@@ -34,7 +34,7 @@ export function resendLostBlocks(
       -1,
     )
     if (lost.size === 0) return
-    // A campaign of an earlier version has the whole image.
+    // A stored campaign may have either image.
     for (const image of [await trimShared?.(), shared])
       if (image !== undefined) await uploadSharedImage(client, image, silent)
   }

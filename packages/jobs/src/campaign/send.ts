@@ -1,37 +1,30 @@
 import { userInfo } from 'node:os'
 import { basename, extname, resolve } from 'node:path'
-import {
-  type CampaignSubmission,
-  type ControlClient,
-  hasAgentFeature,
-  type JobLabelsView,
-  type NodeStatusView,
-} from '@askee/client'
+import type { CampaignSubmission, ControlClient, JobLabelsView, NodeStatusView } from '@askee/client'
 import { systemRandom, toHex } from '@askee/core'
 import { HOUR, MIB } from '@askee/core/units'
 import type { ExecutionLimits, SharedImageReader } from '@askee/sandbox'
 import type { PreparedTask } from '@askee/wasi'
-import { usageError } from '../errors.ts'
 import { type AwaitedCampaigns, type Emit, note, withProgress } from '../events.ts'
 import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
 import { option, phrase } from '../phrase.ts'
 import { digestOfModule } from '../program/converted.ts'
 import { readAndPrepareModule } from '../program/prepare.ts'
 import { listAudienceNotes } from './audience.ts'
-import { type CampaignInput, LEGACY_MAX_INLINE_TOTAL_BYTES, sendInputs } from './inputs.ts'
+import { type CampaignInput, sendInputs } from './inputs.ts'
 import { DEFAULT_MEMORY_AND_TIME, type MemoryAndTimeLimits, readExplicitLimits } from './limits.ts'
 import { retryAcrossAgentRestarts } from './restarts.ts'
 import type { CampaignTerms } from './terms.ts'
 import { type JobData, noteTransferTime } from './transfer-time.ts'
 
 export const MAX_CAMPAIGN_TASKS = 100_000
-/** The largest module that agents of earlier versions accept. */
+/** A module up to this size is uploaded without asking whether the agent has it. */
 const SMALL_MODULE_BYTES = 16 * MIB
 const PAGE_BYTES = 65_536
 /** If the user sets no deadline, a campaign ends once it has made no progress for this long. */
 const STALL_MS = 7 * 24 * HOUR
 const MAX_SUBMIT_ATTEMPTS = 5
-/** The memory and time limits that volunteers with an earlier version of Askee allow by default. */
+/** The default memory and time limits in the inner manifest, which has no ceilings. */
 const BASELINE: MemoryAndTimeLimits = { memoryBytes: DEFAULT_MEMORY_AND_TIME.memoryBytes, timeMs: HOUR }
 const PYTHON_NEEDS_V8 = phrase`With the default Python runtime, this job can never finish: ${option('engines', 'diverse')} needs answers from wasmtime, which cannot compile that runtime. Use ${option('engines', 'any')}.`
 
@@ -99,13 +92,13 @@ export interface SendOptions {
   readonly beforeSubmit?: () => void
   /** The inputs whose transfer time is estimated, if the command sends several campaigns. Default: this campaign's. */
   readonly estimated?: readonly Pick<CampaignInput, 'length'>[]
-  /** What makes the campaign a part of a job. It is left out for an agent without the feature `jobs`. */
+  /** What makes the campaign a part of a job. */
   readonly part?: Pick<CampaignSubmission, 'job' | 'held' | 'taskNames'>
 }
 
 /**
  * Submits a campaign for the user of this process. If the agent restarts or the response is lost, it sends everything again
- * with the same idempotency key. An agent without such keys gets one attempt.
+ * with the same idempotency key.
  * @returns the campaign's id
  */
 export async function sendCampaign(
@@ -117,7 +110,6 @@ export async function sendCampaign(
 ): Promise<string> {
   const status = known ?? (await client.status(undefined, 0))
   const options = { ...others, status, part: { ...part, job: { ...currentOwner(), ...part?.job } } }
-  if (!hasAgentFeature(status, 'idempotency')) return submitCampaign(client, plan, inputs, emit, options)
   const attempt = () => submitCampaign(client, plan, inputs, emit, { ...options, idempotencyKey })
   return retryAcrossAgentRestarts(client, attempt, emit, MAX_SUBMIT_ATTEMPTS)
 }
@@ -137,7 +129,6 @@ export async function submitCampaign(
   }: SendOptions & { readonly status: NodeStatusView },
 ): Promise<string> {
   const { task, options } = plan
-  assertAgentHasOptions(status, options)
   const tasks = inputs.length + (part?.job?.unsent ?? 0)
   if (part?.job?.id === undefined) {
     for (const notice of await listAudienceNotes(client, status, options, tasks)) emit(notice)
@@ -149,8 +140,7 @@ export async function submitCampaign(
   if (slow) emit(slow)
   const queued = buildQueueFields(plan.program, options)
   const job: JobLabelsView = { ...queued.job, ...buildJobRules(options), format: 'task', ...part?.job }
-  const inlineBytes = hasAgentFeature(status, 'large-requests') ? undefined : LEGACY_MAX_INLINE_TOTAL_BYTES
-  const listed = await sendInputs(client, inputs, emit, inlineBytes)
+  const listed = await sendInputs(client, inputs, emit)
   const program = 'stored' in task ? task.stored : { module: await sendModule(client, task.module, emit) }
   const check = plan.checker && (await client.putBlock(plan.checker))
   const image = (await plan.trimShared?.()) ?? plan.shared
@@ -161,8 +151,9 @@ export async function submitCampaign(
     ...buildSubmitRequest(program, listed, plan),
     ...(check !== undefined && { check }),
     ...(shared && { shared }),
-    ...(hasAgentFeature(status, 'queue') && queued),
-    ...(hasAgentFeature(status, 'jobs') && { ...part, job }),
+    ...queued,
+    ...part,
+    job,
     ...(idempotencyKey !== undefined && { idempotencyKey }),
   })
   emit({ type: 'submitted', campaign: id })
@@ -199,18 +190,6 @@ async function measureJob(
     commonBytes,
     maxTaskTime: limits.wallTime,
   }
-}
-
-/** @throws AskeeError `cli/usage` if the agent is too old for one of the options */
-export function assertAgentHasOptions(status: NodeStatusView, options: CampaignOptions): void {
-  const needs = [
-    ['queue', '--name and --priority', options.priority ?? options.name],
-    ['jobs', '--max-failures', options.maxFailures],
-    ['admission', '--admit', options.admit],
-  ] as const
-  for (const [feature, flags, value] of needs)
-    if (value !== undefined && !hasAgentFeature(status, feature))
-      throw usageError(`the agent runs an older version without ${flags}. Restart it: askee agent`)
 }
 
 /** The fields of a submission that name the campaign and place it in the queue. */
@@ -259,7 +238,6 @@ export function uploadSharedImage(
   )
 }
 
-/** Optional fields are included only when needed, because agents of earlier versions refuse fields that they do not know. */
 function buildSubmitRequest(
   program: StoredProgram,
   inputs: CampaignSubmission['inputs'],
@@ -267,7 +245,6 @@ function buildSubmitRequest(
 ): CampaignSubmission {
   const { fuel, memoryBytes, outputBytes, wallTime } = limits
   const { deadlineMinutes, assurance, provisional, referee, refereeBudget } = options
-  // Volunteers of earlier versions take only work whose limits they allow in full, so they are asked for less.
   const requested = readExplicitLimits(options)
   const baseline = {
     memoryBytes: Math.min(memoryBytes, requested.memoryBytes ?? BASELINE.memoryBytes),

@@ -11,7 +11,7 @@ import type { MemoryAndTimeLimits } from './limits.ts'
 export interface CampaignTerms {
   readonly purpose: string
   readonly kind: TaskKind
-  /** The highest limits that valid invitations for this work ask for. Absent without one, or if an older agent omits them. */
+  /** The highest limits that valid invitations for this work ask for. Absent without one. */
   readonly invited?: MemoryAndTimeLimits
 }
 
@@ -37,7 +37,7 @@ export async function resolveCampaignTerms(
       : { purpose, kind: kind ?? defaultKind(valid.filter((one) => one.purpose === purpose)) }
   const limits = valid
     .filter((one) => one.purpose === work.purpose && one.kinds.includes(work.kind))
-    .flatMap((one) => one.limits ?? [])
+    .map((one) => one.limits)
   if (limits.length === 0) return work
   const memoryBytes = Math.max(...limits.map(({ ramMbMax }) => ramMbMax)) * MIB
   const timeMs = Math.floor(Math.max(...limits.map(({ maxDurationHours }) => maxDurationHours)) * 3_600_000)

@@ -32,16 +32,14 @@ export async function noteTransferTime(
   { uploadBytesPerSecond }: Pick<NodeStatusView, 'uploadBytesPerSecond'>,
   { purpose, tasks, replicas: wanted, inputBytes, commonBytes, maxTaskTime }: JobData,
 ): Promise<JobNotice | undefined> {
-  // An older agent does not report its rate.
-  if (uploadBytesPerSecond === undefined || inputBytes + commonBytes < MIN_BYTES) return undefined
+  if (inputBytes + commonBytes < MIN_BYTES) return undefined
   const invitations = (await client.invitations('terms')).filter((one) => one.purpose === purpose)
   const { states, cpus } = (await client.volunteers({ limit: 0 })).totals
   const replicas = invitations.length > 0 && invitations.every((one) => one.private?.own) ? 1 : wanted
   const runs = tasks * replicas
   const present = (states.working ?? 0) + (states['no-task'] ?? 0) + (states['no-offer'] ?? 0)
   const volunteers = Math.min(runs, Math.max(replicas, present))
-  const allowed =
-    BYTES_PER_MEGABIT * Math.max(0, ...invitations.map(({ limits }) => limits?.bandwidthMbpsMax ?? 0))
+  const allowed = BYTES_PER_MEGABIT * Math.max(0, ...invitations.map(({ limits }) => limits.bandwidthMbpsMax))
   const byConsent = timeOf(commonBytes + (inputBytes * replicas) / volunteers, allowed)
   // Volunteers pass on the common data.
   const byUplink = timeOf(commonBytes + inputBytes * replicas, uploadBytesPerSecond)

@@ -17,14 +17,14 @@ const EXPIRY_POLL_PERIOD: Milliseconds = 60_000
  * @param reported the issuers whose warning the job has emitted
  */
 export function reportVolunteerWarnings(
-  client: Pick<ControlClient, 'volunteerWarnings'> & Partial<Pick<ControlClient, 'alarms' | 'expiries'>>,
+  client: Pick<ControlClient, 'volunteerWarnings' | 'alarms' | 'expiries'>,
   emit: Emit,
   reported = new Set<string>(),
 ): AsyncDisposable {
   let polling: Promise<void> | undefined
   const reportedAlarms = new Set<string>()
   const reportAlarms = async (signal: AbortSignal): Promise<void> => {
-    for (const alarm of (await client.alarms?.(signal)) ?? []) {
+    for (const alarm of await client.alarms(signal)) {
       if (reportedAlarms.has(alarm.id) || reportedAlarms.size >= MAX_ALARMS) continue
       reportedAlarms.add(alarm.id)
       emit(warning('open-alarm', describeAlarm(alarm)))
@@ -35,7 +35,7 @@ export function reportVolunteerWarnings(
   const reportExpiries = async (signal: AbortSignal): Promise<void> => {
     if (systemClock.monotonic() < expiriesDueAt) return
     expiriesDueAt = systemClock.monotonic() + EXPIRY_POLL_PERIOD
-    for (const { id, message } of (await client.expiries?.(signal)) ?? []) {
+    for (const { id, message } of await client.expiries(signal)) {
       if (reportedExpiries.has(id) || reportedExpiries.size >= MAX_EXPIRIES) continue
       reportedExpiries.add(id)
       emit(warning('expiry', escapeTerminalText(message)))
@@ -53,7 +53,7 @@ export function reportVolunteerWarnings(
     if (polling !== undefined) return polling
     const timeout = new AbortController()
     const cancel = systemTimers.after(POLL_PERIOD, () => timeout.abort())
-    // An older agent lacks the routes, and the job itself reports an agent that has stopped.
+    // The job itself reports an agent that has stopped.
     polling = Promise.allSettled(
       [reportAlarms, reportExpiries, reportWarnings].map((report) => report(timeout.signal)),
     ).then(() => {

@@ -4,7 +4,6 @@ import {
   type CampaignSummaryView,
   type ControlClient,
   classifyProblem,
-  hasAgentFeature,
   type JobWaitsView,
   type Phrase,
   type StallCauseView,
@@ -119,17 +118,12 @@ export function formatWhyHint(job: string, agentOptions: string): string {
 
 async function listStallNotices(
   client: Client,
-  { id, job, stalled, volunteers, transfers, admission, purpose }: CampaignSummaryView,
+  { id, job, stalled, admission, purpose }: CampaignSummaryView,
   idle: Milliseconds,
   agentOptions: string,
 ): Promise<WaitNotice[]> {
   if (idle === 0) return []
   const name = (job?.id ?? id).slice(0, 12)
-  if (!hasAgentFeature(await client.status(undefined, 0), 'waits')) {
-    const cause = stalled ?? (volunteers.ready === 0 && !transfers && 'no-volunteers')
-    const text = `${name} waits (${cause}). The agent runs an older version, which cannot say more.`
-    return cause ? [{ key: `waits/${cause}`, phrase: [text] }] : []
-  }
   const waits = await client.jobWaits(id)
   if (!isStalled(waits, idle)) return []
   const hasNoMachine = stalled === 'no-volunteers'

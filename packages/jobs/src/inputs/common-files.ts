@@ -5,7 +5,7 @@ import { escapeTerminalText } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import type { SharedImageReader } from '@askee/sandbox'
 import type { ProgramFile } from '@askee/wasi'
-import { createFileChangedError, MAX_INPUT_BYTES } from '../campaign/inputs.ts'
+import { createFileChangedError } from '../campaign/inputs.ts'
 import { usageError } from '../errors.ts'
 import { type Emit, type JobContext, warning, withProgress } from '../events.ts'
 import { fromRoot, tryStat } from './files.ts'
@@ -79,7 +79,6 @@ export class CommonFiles {
   readonly #sources = new Map<string, string>()
   /** Each absolute path or `../` path that the user typed, with `/` as separator, paired with the path at which a task sees the same file or folder. */
   readonly #moved: (readonly [typed: string, path: string])[] = []
-  readonly #hasFolders: boolean
 
   /** @throws AskeeError `cli/usage` for a missing file, a link that leads outside, or two files with one path */
   static async find(init: CommonFilesInit, context: JobContext): Promise<CommonFiles> {
@@ -134,7 +133,6 @@ export class CommonFiles {
       this.#paths.set(source, path || '.')
     }
     this.files = files
-    this.#hasFolders = folders.length > 0 || init.absolute !== undefined
     const all = [...files, ...this.#baseNames(new Set(named.map((path) => resolve(path))))]
     this.mounted = all
     const isSmall =
@@ -161,7 +159,7 @@ export class CommonFiles {
     return known === undefined
   }
 
-  /** Also shows tasks a named file `a/b.txt` as `b.txt`, the path that earlier versions of Askee used, if that name is unique. */
+  /** Also shows tasks a named file `a/b.txt` as `b.txt`, if that name is unique. */
   #baseNames(named: ReadonlySet<string>): MountedFile[] {
     if (named.size > MAX_BASE_NAMES) return []
     const topNames = new Set(this.files.map(({ path }) => path.split('/')[0]))
@@ -210,15 +208,6 @@ export class CommonFiles {
     const rest = word.slice(start.length).replaceAll(sep, '/')
     const [typed, path] = this.#moved.find(([one]) => rest === one || rest.startsWith(`${one}/`)) ?? []
     return typed === undefined ? word : start + path + rest.slice(typed.length)
-  }
-
-  /**
-   * Returns the files as earlier versions of Askee embedded them in each task's input: under their base names. This lets a run
-   * recognize and reuse the results of those versions. Returns undefined if those versions could not have sent the files.
-   */
-  legacyInline(): ProgramFile[] | undefined {
-    if (this.#hasFolders || this.files.length === 0 || this.bytes > MAX_INPUT_BYTES) return undefined
-    return this.files.map(({ source }) => ({ path: basename(source), bytes: createInputReader(source)() }))
   }
 
   /**

@@ -58,8 +58,6 @@ interface Combination {
   readonly label: string
   /** For the table and each sweep, how many earlier rows have the same values. This gives each duplicate another random seed. */
   readonly repeats: readonly number[]
-  /** What version 0.1.0 used instead of `repeats`. It changes when rows or values are added. */
-  readonly legacyRepeat: number
 }
 
 /** The input and parameter values of one task. */
@@ -135,7 +133,7 @@ export async function generateJobs(
     return assignLabels(rows, ([cell]) => `${name}=${labelText(cell)}`)
   })
   if (table !== undefined) factors.unshift(choicesOf(table, options, used, context))
-  const choices = factors.reduce(product, [{ cells: [], label: '', repeats: [], legacyRepeat: 0 }])
+  const choices = factors.reduce(product, [{ cells: [], label: '', repeats: [] }])
   for (const source of literal ? [] : findPossibleInputs(templates)) {
     const i = source === 'input' && isParameterUsedAsInput(options, parameters) ? 0 : source
     if (typeof i !== 'number') continue
@@ -168,7 +166,6 @@ function product(outer: readonly Combination[], inner: readonly Combination[]): 
       cells: [...a.cells, ...b.cells],
       label: a.label === '' ? b.label : `${a.label},${b.label}`,
       repeats: [...a.repeats, ...b.repeats],
-      legacyRepeat: a.legacyRepeat * inner.length + b.legacyRepeat,
     })),
   )
 }
@@ -330,11 +327,10 @@ function assignLabels(
     const repeat = duplicates.get(values) ?? 0
     duplicates.set(values, repeat + 1)
     const baseLabel = labelOf(cells)
-    const legacyRepeat = counts.get(baseLabel) ?? 0
-    let n = legacyRepeat
+    let n = counts.get(baseLabel) ?? 0
     while (n > 0 && counts.has(`${baseLabel}~${n + 1}`)) n++
     const label = n === 0 ? baseLabel : `${baseLabel}~${n + 1}`
     counts.set(label, 1).set(baseLabel, n + 1)
-    return { cells, label, repeats: [repeat], legacyRepeat }
+    return { cells, label, repeats: [repeat] }
   })
 }

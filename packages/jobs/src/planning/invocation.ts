@@ -309,7 +309,7 @@ function parentsOf(path: string): string[] {
 
 /** Returns text that differs between any two combinations of a run's parameters, and does not depend on the others. */
 export function identifyValues({ cells, repeats }: JobDefinition): string {
-  // A single number keeps the random seeds of version 0.1.0.
+  // The keys in output folders depend on this form, since it determines the random seeds.
   const repeat = repeats.slice(0, -1).some(Boolean) ? repeats : repeats.at(-1)
   return JSON.stringify([cells.map(({ text }) => text), repeat])
 }

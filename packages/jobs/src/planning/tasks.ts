@@ -9,7 +9,7 @@ import {
   MAX_INLINE_INPUT_BYTES,
   MAX_INLINE_TOTAL_BYTES,
 } from '../campaign/inputs.ts'
-import { DEFAULT_LIMIT_OPTIONS, readExplicitLimits } from '../campaign/limits.ts'
+import { readExplicitLimits } from '../campaign/limits.ts'
 import type { CampaignPlan } from '../campaign/send.ts'
 import { usageError } from '../errors.ts'
 import { type Emit, note, warning, withProgress } from '../events.ts'
@@ -17,6 +17,7 @@ import { hashSharedImage } from '../inputs/common-files.ts'
 import { tryStat } from '../inputs/files.ts'
 import type { RunOptions } from '../options.ts'
 import { NARROW_INTEGERS_REASON, predatesWideIntegers, RUNTIME_GENERATION } from '../python/generation.ts'
+import { migrateTaskKeys } from '../results/key-migration.ts'
 import {
   assignResultNames,
   commonParentFolder,
@@ -72,13 +73,10 @@ export async function buildPlannedTasks(
   emit: Emit,
 ): Promise<PlannedTask[]> {
   const encode = await createInputEncoder(plan.task.kind, invocation)
-  const keysOf = keyMaker(plan)
+  const hash = createKeyHasher(plan)
   const image = plan.shared && (await hashSharedImage(plan.keyedShared ?? plan.shared, emit))
   const keysOfInput = (digest: string): TaskKeys =>
-    keysOf(image === undefined ? digest : `${digest},${image}`)
-  const isLegacy = ({ key, keepsPaths }: RunRecordEntry): boolean => key !== '' && keepsPaths !== true
-  const hasHistory = record.entries.values().some(isLegacy) && invocation.parameters.length === 0
-  const legacyFiles = hasHistory ? invocation.common.legacyInline() : undefined
+    keysOf(image === undefined ? digest : `${digest},${image}`, plan.options, hash)
   const findLarge = await createLargeInputFinder(plan.task.kind, invocation)
   const mayDefer = record.entries.size === 0 && (plan.shared?.size ?? 0) <= MAX_RESENT_SHARED_BYTES
   const planLarge = (job: JobDefinition, large: LargeInput) => {
@@ -101,8 +99,7 @@ export async function buildPlannedTasks(
   const tasks = await withProgress(emit, async (progress) =>
     jobs.map((job, i) => {
       progress({ step: 'read-inputs', done: i, total: jobs.length })
-      const mayBeReseeded = job.legacyRepeat > 0 && record.entries.size > 0
-      const large = legacyFiles === undefined && !mayBeReseeded ? findLarge(job) : undefined
+      const large = findLarge(job)
       if (large !== undefined) return planLarge(job, large)
       const source = job.input.read()
       const bytes = encode(job, source)
@@ -116,23 +113,12 @@ export async function buildPlannedTasks(
       if (length <= MAX_INLINE_INPUT_BYTES) cachedBytes += length
       const content =
         length <= MAX_INLINE_INPUT_BYTES && cachedBytes <= MAX_INLINE_TOTAL_BYTES ? bytes : readAgain
-      const { key, isTaskOf, isVerifiedOtherwise } = keysOfInput(digest)
-      let legacy: TaskKeys | undefined
-      const isLegacyTaskOf = (entry: RunRecordEntry): boolean => {
-        if (legacyFiles === undefined || !isLegacy(entry)) return false
-        legacy ??= keysOf(digestOf(encode(job, job.input.read(), legacyFiles)))
-        return legacy.isTaskOf(entry)
-      }
       const isPlain = job.label === '' && job.input.isFolder !== true
       const sourceDigest = isPlain ? digestOf(source) : digest
-      const reseeded = mayBeReseeded
-        ? keysOfInput(digestOf(encode({ ...job, repeats: [job.legacyRepeat] }, source)))
-        : undefined
-      const matches = (entry: RunRecordEntry): boolean =>
-        isTaskOf(entry) || isLegacyTaskOf(entry) || reseeded?.isTaskOf(entry) === true
-      return { job, sourceDigest, digest, length, content, key, isTaskOf: matches, isVerifiedOtherwise }
+      return { job, sourceDigest, digest, length, content, ...keysOfInput(digest) }
     }),
   )
+  migrateTaskKeys(record, tasks, { options: plan.options, invocation, encode, image, hash })
   const hasNarrowIntegers = (entry: RunRecordEntry): boolean =>
     plan.isObserved === true && predatesWideIntegers(entry)
   if (outputDir === undefined) {
@@ -207,39 +193,31 @@ function namingPathOf({ input, label }: JobDefinition, directory: string): strin
 type TaskKeys = Pick<PlannedTask, 'key' | 'isTaskOf' | 'isVerifiedOtherwise'>
 type Verification = NonNullable<RunRecordEntry['verification']>
 
-/**
- * Returns a function that computes a task's key, the digest that decides whether an existing result can be reused. Limits are
- * not part of the key, so raising a limit to retry failed tasks does not recompute the successful ones. `isTaskOf` also
- * accepts the keys of earlier versions, which included the limits.
- */
-function keyMaker({ task, checker, options }: TaskPlan): (digest: string) => TaskKeys {
+/** Computes a task's key, the digest that decides whether an existing result can be reused. */
+type KeyHasher = (verification: Verification, input: string) => string
+
+/** Limits are not part of a key, so raising a limit to retry failed tasks does not recompute the successful ones. */
+function createKeyHasher({ task, checker, options }: TaskPlan): KeyHasher {
   const checks = [checker && digestOf(checker), options.prove].filter((part) => part !== undefined)
-  const names = ['fuel', 'outputKb', 'memoryMb'] as const
-  const legacyLimits = [
-    names.map((name) => options[name] ?? DEFAULT_LIMIT_OPTIONS[name]),
-    names.map((name) => DEFAULT_LIMIT_OPTIONS[name]),
-  ]
-  // `strict` was the default before `audited`, and its results must stay.
-  const hash = ({ f, engines, assurance }: Verification, ...parts: unknown[]): string =>
+  return ({ f, engines, assurance }, input) =>
     digestOf(
       Buffer.from(
-        [task.source, ...parts, f, engines, assurance === 'audited' ? 'strict' : assurance, ...checks].join(),
+        [task.source, input, f, engines, assurance === 'audited' ? 'strict' : assurance, ...checks].join(),
       ),
     )
-  return (digest) => {
-    const key = hash(options, digest)
-    // `audited` and `strict` share a key, so only the recorded options show a change to `strict`.
-    const isVerifiedOtherwise = ({ key: recorded, verification }: RunRecordEntry): boolean =>
-      verification !== undefined &&
-      (recorded === key
-        ? options.assurance === 'strict' && verification.assurance !== 'strict'
-        : recorded === hash(verification, digest))
-    const isTaskOf = (entry: RunRecordEntry): boolean =>
-      isVerifiedOtherwise(entry)
-        ? satisfiesVerification(entry, options)
-        : entry.key === key || legacyLimits.some((limits) => entry.key === hash(options, digest, ...limits))
-    return { key, isTaskOf, isVerifiedOtherwise }
-  }
+}
+
+function keysOf(input: string, options: RunOptions, hash: KeyHasher): TaskKeys {
+  const key = hash(options, input)
+  // `audited` and `strict` share a key, so only the recorded options show a change to `strict`.
+  const isVerifiedOtherwise = ({ key: recorded, verification }: RunRecordEntry): boolean =>
+    verification !== undefined &&
+    (recorded === key
+      ? options.assurance === 'strict' && verification.assurance !== 'strict'
+      : recorded === hash(verification, input))
+  const isTaskOf = (entry: RunRecordEntry): boolean =>
+    isVerifiedOtherwise(entry) ? satisfiesVerification(entry, options) : entry.key === key
+  return { key, isTaskOf, isVerifiedOtherwise }
 }
 
 /** Whether the entry's result was, or will be, verified at least as well as these options require. */
@@ -265,7 +243,7 @@ export function haveLimitsChanged(
   { limits, options }: CampaignPlan,
 ): boolean {
   const { memoryBytes, timeMs } = readExplicitLimits(options)
-  // Earlier versions did not record the limits. Their default fuel and output were far lower than today's.
+  // An entry without limits had far less fuel and output than today's defaults.
   // Of the limits, only memory can cause an exit code.
   if (sent === undefined)
     return typeof failure === 'string' && (!failure.startsWith('exit code') || memoryBytes !== undefined)

@@ -39,9 +39,9 @@ const answerSchema = z
       outcome: z.union([z.instanceof(Uint8Array), exceptionSchema]),
       stdout: z.string(),
       stderr: z.string(),
-      /** The index with which the call was sent. Releases up to 0.5.0 do not state it. */
+      /** The index with which the call was sent. The answers in stored jobs may lack it. */
       callIndex: z.number().optional().catch(undefined),
-      /** The second field lists the paths that the call missed. Releases up to 0.6.0 report nothing. */
+      /** The second field lists the paths that the call missed. The answers in stored jobs may lack it. */
       report: z
         .tuple(
           [z.unknown(), z.array(z.string().max(MAX_REPORTED_LENGTH)).max(MAX_REPORTED_PATHS)],

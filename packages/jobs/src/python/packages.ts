@@ -68,7 +68,7 @@ interface OmittablePackages {
   /** A case-insensitive pattern for the names of files that may import anything. */
   readonly codeFile: string
   readonly exitCode: number
-  /** Whether `askee run --local` accepts the options `--omit` and `--initial-memory-mb` too. */
+  /** A Python package of 0.7.0 reads it. */
   readonly appliesLocally: true
 }
 

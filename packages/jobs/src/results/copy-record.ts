@@ -34,7 +34,7 @@ export interface PlanningContext extends JobContext {
  * step of a pipeline can read it, and a file that the user has edited is protected like any input.
  */
 export class CopyRecord {
-  /** Whether the folder was in use before the record began, as by 0.4.0, so that the record may lack copies. */
+  /** Whether the folder was in use before the record began, so that the record may lack copies. */
   readonly isLate: boolean
   readonly #folder: string
   readonly #lines: Set<string>

@@ -34,7 +34,7 @@ export interface ResultSource
   overview(campaign: string): Promise<{ tasks: readonly { failure?: { message: string } | undefined }[] }>
 }
 
-/** If an earlier version submitted the campaign, this waits for its first output, which shows the format. */
+/** If the campaign has no label for its format, this waits for its first output, which shows the format. */
 export async function loadJobPart(
   client: ControlClient,
   campaign: CampaignSummaryView,
@@ -179,7 +179,7 @@ async function writeFetchedTable(
   writeResultsTable(outputDir, ['task'], rows, okExit, { root: outputDir, emit }, 'plain')
 }
 
-/** The folder of an earlier version's `askee run` has the names that the agent lacks. */
+/** If the agent lacks the tasks' names, the folder of `askee run` has them. */
 function namesInFolder(
   { campaign: { id }, names, isNamed }: ResultPart,
   record: RunRecord,
@@ -212,7 +212,7 @@ export async function confirmFetched(
       if (!job.campaigns.some(({ id }) => written.has(id))) continue
       const isDone = job.succeeded + job.failed === job.tasks
       for (const { id, state, fetched, outcomes, accepted } of job.campaigns) {
-        if (outcomes === undefined || fetched || state === 'running') continue
+        if (fetched || state === 'running') continue
         // A replaced result matters until its replacement has ended.
         const names = written.get(id)?.map(([name]) => name) ?? []
         if (names.length < (isDone ? outcomes.outputs : accepted)) continue

@@ -54,7 +54,7 @@ export function assignResultNames(
       return isTaskOf(entry) || (sourceDigest !== undefined && entry.sourceDigest === sourceDigest)
     }),
   )
-  // The recorded input is gone, or an earlier version recorded none: the longest matching name is the best evidence.
+  // The recorded input is gone, or none was recorded: the longest matching name is the best evidence.
   fill(({ path }) => table.adopt(path, (_, source) => source === undefined || !existsSync(source)))
   fill((input) => table.create(input, common))
   return (names as ResultName[]).map((one) =>

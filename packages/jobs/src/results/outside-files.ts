@@ -34,7 +34,7 @@ export class OutsideFiles {
     this.#jobRecord = jobRecord
     this.#targets = new Set(destinations.map(({ path }) => resolve(root, path)))
     if (destinations.length === 0) return
-    // Otherwise an unknown file may well be a result of 0.4.0, which kept no record.
+    // Otherwise an unknown file may well be a result from before the record began.
     const canTell = outputDir !== undefined && !jobRecord.isLate
     const foreign = canTell ? destinations.filter(({ path }) => this.#isUnknown(resolve(root, path))) : []
     if (foreign.length > 0)

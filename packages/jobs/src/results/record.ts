@@ -13,7 +13,7 @@ const LOG = '.askee-run.jsonl'
 
 const pathsSchema = z.array(z.string()).optional()
 const entrySchema = z.object({
-  /** The input's path, relative to the output folder. Earlier versions did not record it. */
+  /** The input's path, relative to the output folder. */
   source: z.string().optional(),
   /** The digest of the input's content. It lets a later run recognize the input file even if the file has been moved. */
   sourceDigest: z.string().optional(),
@@ -23,17 +23,17 @@ const entrySchema = z.object({
   insteadOf: z.string().optional(),
   /** The digest of everything that determines the result: the program, its input and the verification options. */
   key: z.string(),
-  /** The verification options in `key`. Earlier versions did not record them. */
+  /** The verification options in `key`. */
   verification: z.object({ f: z.number(), engines: z.string(), assurance: z.string() }).optional(),
   /** The highest `--f` that the result satisfies. */
   tolerates: z.number().optional(),
   /** Set if the result rests on one of the researcher's own machines alone. */
   own: z.boolean().optional(),
-  /** Whether the task saw the files of `--files` at their relative paths. Earlier versions used their base names. */
+  /** Whether the task saw the files of `--files` at their relative paths. Only the migration of keys reads it. */
   keepsPaths: z.boolean().optional(),
   /** The generation of Askee's Python runtime. Absent for the first. */
   runtime: z.number().optional(),
-  /** Whether the task reports what it did. Those of 0.6.0 and earlier do not. */
+  /** Whether the task reports what it did. */
   isObserved: z.boolean().optional(),
   /** The ID of the task's campaign; empty until the task is submitted. */
   campaign: z.string(),
@@ -41,7 +41,7 @@ const entrySchema = z.object({
   idempotencyKey: z.string().optional(),
   /** The task's index in its campaign. */
   index: z.number().int().nonnegative(),
-  /** The limits with which the task was submitted. Earlier versions included them in `key` instead. */
+  /** The limits with which the task was submitted. */
   limits: z
     .object({ fuel: z.number(), memoryBytes: z.number(), outputBytes: z.number(), wallTime: z.number() })
     .optional(),
@@ -56,7 +56,7 @@ const entrySchema = z.object({
     .object({
       stdout: z.string(),
       hasFiles: z.boolean(),
-      /** The path and digest of each created file. 0.4.0 and earlier did not record them. */
+      /** The path and digest of each created file. */
       files: z.array(z.tuple([z.string(), z.string()])).optional(),
       /** The digest of the standard error, unless it was empty. */
       stderr: z.string().optional(),
@@ -126,7 +126,7 @@ export class RunRecord {
     return this.#idempotencyKeys
   }
 
-  /** The node ID of the agent that has the folder's work. Earlier versions did not record it. */
+  /** The node ID of the agent that has the folder's work. */
   get agent(): string | undefined {
     return this.#settings.agent
   }

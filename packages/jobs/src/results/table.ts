@@ -10,7 +10,7 @@ import { RunRecord, type RunRecordEntry } from './record.ts'
 const TABLE = /^results(?:-\d+)?\.csv$/
 /**
  * The file with a line `DIGEST KIND` for each `results.csv` that a run wrote. Any other such table is the user's, and is not
- * replaced. 0.6.0 and earlier wrote only the digest.
+ * replaced. A stored file may have only the digest.
  */
 const WRITTEN = '.askee-tables'
 

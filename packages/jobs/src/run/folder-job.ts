@@ -11,7 +11,7 @@ import { errorCode, systemTimers } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import { formatLostWork } from '../campaign/advice.ts'
 import { retryAcrossAgentRestarts } from '../campaign/restarts.ts'
-import { assertAgentHasOptions, buildJobRules, type CampaignPlan } from '../campaign/send.ts'
+import { buildJobRules, type CampaignPlan } from '../campaign/send.ts'
 import { usageError } from '../errors.ts'
 import { type Emit, note, warning } from '../events.ts'
 import { tryRealPath } from '../inputs/links.ts'
@@ -60,8 +60,7 @@ export class FolderJob {
    * @throws AskeeError `cli/usage` if another agent has unfinished tasks of the folder, or if `admit` cannot apply to some
    */
   async open(listed: readonly CampaignSummaryView[]): Promise<void> {
-    const { options, status } = this.#plan
-    assertAgentHasOptions(status, options)
+    const { options } = this.#plan
     this.#checkAgent(new Set(listed.map(({ id }) => id)))
     this.#recordAdmission(listed)
     this.#earlier = listed
@@ -72,8 +71,7 @@ export class FolderJob {
     this.#copied = copied[0]
     this.#foreign = new Set(copied.map(({ id }) => id))
     this.#admission = this.#earlier.at(-1)?.admission
-    // An agent that counts no outcomes is too old to change labels.
-    for (const campaign of this.#earlier) if (campaign.outcomes) await this.#relabel(campaign)
+    for (const campaign of this.#earlier) await this.#relabel(campaign)
     const { priority } = options
     if (priority === undefined) return
     for (const { id } of this.running)
@@ -260,7 +258,7 @@ export class FolderJob {
       ...(this.id !== id && { id: this.id ?? id }),
     }
     if (isDeepStrictEqual(job, before)) return
-    // Earlier versions sent neither the format nor the names.
+    // A stored campaign without a format has no names either.
     const taskNames = before?.format === undefined && Array<string | null>(tasks).fill(null)
     if (taskNames)
       for (const [name, { campaign, index }] of this.#record.entries)

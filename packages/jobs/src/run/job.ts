@@ -4,7 +4,7 @@ import { errorCode, toFileError } from '@askee/core'
 import { MIB } from '@askee/core/units'
 import type { ExecutionLimits } from '@askee/sandbox'
 import { resolveLimits } from '../campaign/defaults.ts'
-import { planCampaign, prepareWithinLimits } from '../campaign/plan.ts'
+import { prepareWithinLimits } from '../campaign/plan.ts'
 import { readCheckerModule } from '../campaign/send.ts'
 import { assertWithinInvitationLimits, type CampaignTerms, resolveCampaignTerms } from '../campaign/terms.ts'
 import { NativeCheck } from '../comparison/check.ts'
@@ -50,8 +50,8 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
   await using nativeCheck = new NativeCheck(job)
   const status = await client.status(undefined, 0)
   const { work, refusal } = await resolveTerms(client, job.options)
-  const request = { options: job.options, work, isShared: shared !== undefined }
-  const { options, limits, areCeilings } = await planCampaign(client, status, request, emit)
+  const { options } = job
+  const limits = await resolveLimits(options, work)
   const checker = await readCheckerModule(options, emit)
   const prepared = await prepare(job, options, limits)
   const assertMaySubmit = (): void => {
@@ -74,7 +74,7 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
     isObserved: job.isObserved,
     work,
     checker,
-    areCeilings,
+    areCeilings: true,
     nativeCheck,
     status,
     assertMaySubmit,

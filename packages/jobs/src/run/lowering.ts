@@ -1,10 +1,5 @@
 /** Lowers the verification of a folder's running campaigns, so that no answer is computed again. */
-import {
-  type CampaignSummaryView,
-  type ControlClient,
-  hasAgentFeature,
-  type NodeStatusView,
-} from '@askee/client'
+import type { CampaignSummaryView, ControlClient } from '@askee/client'
 import { type Emit, note } from '../events.ts'
 import type { RunOptions } from '../options.ts'
 import type { PlannedTask } from '../planning/tasks.ts'
@@ -14,13 +9,13 @@ import { ignoreEnded } from './folder-job.ts'
 /** Leaves alone a campaign that also has tasks of another run, or that is verified less than this run in any way. */
 export async function lowerRunningCampaigns(
   client: ControlClient,
-  { options, status }: { readonly options: RunOptions; readonly status: NodeStatusView },
+  { options }: { readonly options: RunOptions },
   record: RunRecord,
   tasks: readonly PlannedTask[],
   running: readonly CampaignSummaryView[],
   emit: Emit,
 ): Promise<void> {
-  if (running.length === 0 || !hasAgentFeature(status, 'lowering')) return
+  if (running.length === 0) return
   const { f, engines, assurance, admit } = options
   const byName = new Map(tasks.map((task) => [task.name, task]))
   const byCampaign = Map.groupBy(record.entries, ([, { campaign }]) => campaign)

@@ -21,18 +21,12 @@ export function reconcileEntry(
     if (ignoreAcceptedExitCode(failure, okExit) === null) {
       if (!hasResult) restoreOutputFromFailed(outputDir, name)
     } else if (hasResult && entry.limits !== undefined) {
-      // `--ok-exit` has changed. Earlier versions, which recorded no limits, stored every output as a result: it stays.
+      // `--ok-exit` has changed. An entry without limits has its output stored as a result even if it failed: it stays.
       assertNoConflictingUserPath(outputDir, name)
       moveOutputToFailed(outputDir, name)
     }
   }
-  // A key of version 0.1.0 that depends on the other rows is replaced by one that does not.
-  const current = {
-    source,
-    sourceDigest,
-    row,
-    key: task.job.legacyRepeat > 0 && task.isTaskOf(entry) ? task.key : entry.key,
-  }
+  const current = { source, sourceDigest, row }
   if (failure !== undefined && isResultLost(outputDir, name, entry.written))
     return [[name, { ...unfinished, ...current }]]
   const isCurrent = entry.source === source && entry.sourceDigest === sourceDigest && entry.row === row

@@ -61,8 +61,8 @@ export function reportProblems(
   if (outputDir !== undefined && failed.some(({ name }) => existsSync(join(outputDir, `${name}.out`))))
     emit(
       warning(
-        'legacy-results',
-        'an earlier version wrote NAME.out for failed tasks too. Those files are left as they are',
+        'stale-result',
+        'this folder has NAME.out for failed tasks too. Those files are left as they are',
       ),
     )
   const changed = run.changed.size

@@ -23,7 +23,7 @@ import {
   MAX_INLINE_TOTAL_BYTES,
 } from '../campaign/inputs.ts'
 import { MAX_TASK_TIME } from '../campaign/limits.ts'
-import { planCampaign, prepareWithinLimits } from '../campaign/plan.ts'
+import { prepareWithinLimits } from '../campaign/plan.ts'
 import { type CampaignDraft, MAX_CAMPAIGN_TASKS, submitCampaign } from '../campaign/send.ts'
 import { assertWithinInvitationLimits, resolveCampaignTerms } from '../campaign/terms.ts'
 import { type UsageDetails, usageError } from '../errors.ts'
@@ -78,9 +78,12 @@ export function submitRun(
     }
     const { job, taskNames, idempotencyKey } = run
     const status = await client.status(undefined, 0)
-    const isShared = typeof run.program !== 'string' && run.program.shared !== undefined
-    const request = { ...(await resolve(client, run.options)), isShared }
-    const planned = await planCampaign(client, status, request, emit)
+    const resolved = await resolve(client, run.options)
+    const planned = {
+      ...resolved,
+      limits: await resolveLimits(resolved.options, resolved.work),
+      areCeilings: true,
+    }
     const plan = { ...planned, ...(await loadProgram(run.program, readBlock, planned, emit)) }
     const { work, limits, options, kind } = plan
     assertWithinInvitationLimits(work, limits)

@@ -134,7 +134,7 @@ it("CMP-24 follows items that a later run has moved or removed, and leaves the u
   expect(['1.out', '7.out'].map(read)).toEqual(['mine', 'mine'])
 })
 
-it("CMP-24 finds an item's files by its position if an answer of 0.5.0 does not state its index", async () => {
+it("CMP-24 finds an item's files by its position if a stored answer does not state its index", async () => {
   const { fetch, read } = createFolder([taskOutput(['10', '11'], { '.askee-calls/5/plot.txt': 'plot' }, 5)])
   await fetch('4')
   expect(['4.out', '5.out', '5.files/plot.txt'].map(read)).toEqual(['10\n', '11\n', 'plot'])

@@ -16,7 +16,7 @@ import type { RelationshipStore } from '../relationships.ts'
 
 /** This agent's personality: its identity, its partners, and the fragments of it that other machines store. */
 export interface PersonalityService extends Startable {
-  view(): PersonalityView
+  view(): Omit<PersonalityView, 'fragments'> & { fragments: Omit<PersonalityView['fragments'], 'lasting'> }
   counts(): PersonalityMetrics
   traits(): PersonalityTraits
   quirks(): PersonalityQuirks

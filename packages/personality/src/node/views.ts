@@ -35,7 +35,7 @@ export function toPartnerView(relationship: PartnerRelationship, now: Timestamp)
   return { node: partner, personality, since, seen, counts, comfort, trust }
 }
 
-export function toFragmentsView(sources: FragmentSources): PersonalityView['fragments'] {
+export function toFragmentsView(sources: FragmentSources): Omit<PersonalityView['fragments'], 'lasting'> {
   const { mesh, consents, relationships, setting, own, holder, project, idleTime } = sources
   const active = setting.isActive()
   const inactive = setting.get() === 'off' ? 'off' : 'no-consent'

@@ -1,7 +1,5 @@
 """A client for the agent's control API: HTTP over a unix socket that only the agent's user can open, or a pipe on Windows."""
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import http.client
@@ -16,7 +14,7 @@ import stat
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -64,7 +62,11 @@ class Agent:
             connection.request(method, path, content, {} if content is None else {"Content-Type": kind})
             response = connection.getresponse()
             if response.status >= 400:
-                raise _problem(response)
+                problem = _problem(response)
+                # An outdated agent lacks routes and fields.
+                if problem.code in ("control/not-found", "codec/schema") and not path.startswith("/v1/status"):
+                    assert_supported(self.ask("GET", "/v1/status?peers=0"))
+                raise problem
             yield response
         except (OSError, http.client.HTTPException) as error:
             raise _unreachable(self.control, error) from error
@@ -158,7 +160,7 @@ class _Pipe:
         while rest:
             rest = rest[self._file.write(rest) :]
 
-    def makefile(self, mode: str) -> io.BufferedReader[Any]:
+    def makefile(self, mode: str) -> io.BufferedIOBase:
         """Returns a reader with its own file descriptor, because the response may outlive the connection."""
         return io.BufferedReader(io.FileIO(os.dup(self._file.fileno()), "r"))
 
@@ -203,6 +205,17 @@ def _assert_own(path: Path) -> None:
         raise _unreachable(path, error) from error
     if stat.S_ISLNK(entry.st_mode) or entry.st_uid not in (0, os.geteuid()):
         raise AskeeError("client/foreign-socket", f"{path} is a link or belongs to another user: nothing was sent")
+
+
+def assert_supported(status: Mapping[str, object]) -> None:
+    """Raises `askee/older-agent` if the agent that returned this status is older than 0.7.0."""
+    version = str(status.get("version"))
+    if re.fullmatch(r"0\.[0-6]\.\d{1,4}", version):
+        raise AskeeError(
+            "askee/older-agent",
+            f"the agent runs Askee {version}, but 0.7.0 or later is needed. "
+            "Update Askee on its computer, then run askee stop and askee start there",
+        )
 
 
 def _problem(response: http.client.HTTPResponse) -> AskeeError:

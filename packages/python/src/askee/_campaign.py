@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import base64
 import contextlib
 import logging
@@ -52,7 +50,7 @@ class Result:
     _streams: frozenset[int] = field(default=frozenset(), repr=False, compare=False)
     #: `OWN_DRAWS` or `SHARED_DRAWS` if the result depends on unseeded random numbers.
     _draws: int = field(default=0, repr=False, compare=False)
-    #: Whether the task read the date. None if its report cannot tell, or if it has none, as with 0.6.0.
+    #: Whether the task read the date. None if its report cannot tell, or if it has none.
     _read_date: bool | None = field(default=None, repr=False, compare=False)
     #: The paths that the call looked for in vain, and the folders that it listed. They are untrusted.
     _missed_paths: tuple[str, ...] = field(default=(), repr=False, compare=False)
@@ -141,7 +139,7 @@ class Campaign(Iterator[Result], Queued):
 
     @property
     def confidence(self) -> dict[str, Any] | None:
-        """How thoroughly the results have been verified, with a one-sentence `summary`. None if the agent is too old."""
+        """How thoroughly the results have been verified, with a one-sentence `summary`."""
         found: dict[str, Any] | None = self._agent.ask("GET", f"/v1/campaigns/{self.id}/overview").get("confidence")
         return found
 
@@ -204,16 +202,14 @@ class Campaign(Iterator[Result], Queued):
         if self._is_over:
             return
         done = threading.Event()
-        # Early releases of Python 3.12 start no thread once the script has ended.
-        with contextlib.suppress(RuntimeError):
-            threading.Thread(target=self._report, args=(done,), daemon=True).start()
+        threading.Thread(target=self._report, args=(done,), daemon=True).start()
         try:
             for line in self._agent.lines(f"/v1/campaigns/{self.id}/results"):
                 if line["type"] == "over":
                     self._is_over = True
                     self._resend = None
                     _interrupts.untrack(self.id)
-                    # An older agent lacks the route. Without the mark, an agent only keeps the results longer.
+                    # Without the mark, the agent only keeps the results longer.
                     with contextlib.suppress(AskeeError):
                         self._agent.ask("POST", f"/v1/campaigns/{self.id}/annotate", {"fetched": True})
                     log_project_warnings(self._agent, self._clear_progress, is_end=True)
@@ -310,10 +306,8 @@ class Campaign(Iterator[Result], Queued):
         try:
             notices = self._agent.ask("GET", f"/v1/runs/{self.id}/notices?idleMs={round(idle_seconds * 1000)}")["notices"]
         except AskeeError:
-            # An older agent lacks the route.
-            stalled = campaign.get("stalled", "held")
-            text = f"Job {self.id[:12]} waits ({stalled}). See why: askee jobs why {self.id[:12]}"
-            return {} if stalled == "held" else {f"waits/{stalled}": text}
+            # The wait for the results reports an agent that has stopped.
+            return {}
         return {notice["key"]: with_keywords(notice["phrase"]) for notice in notices}
 
     def _status_lines(self, campaign: dict[str, Any], is_waiting: bool) -> Iterator[str]:

@@ -1,7 +1,5 @@
 """Reads inputs of programs."""
 
-from __future__ import annotations
-
 import os
 import warnings
 from collections.abc import Iterable

@@ -25,7 +25,6 @@ def _log_once(text: str) -> None:
 
 class Limits:
     def __init__(self, table: Mapping[str, Any] | None) -> None:
-        """:param table: None if the `askee` command is too old to have one"""
         self._table = table or {}
         #: An alternative to each well-known package that has compiled code.
         self.compiled: Mapping[str, str] = self._table.get("compiled", {})

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import functools
 import os
 import warnings
@@ -227,7 +225,7 @@ def _map_program(
     job, group = Continuation(options, is_whole_job=True, runs_function=False), None
     sources = [local_path(one) for one in given if not isinstance(one, (str, bytes))]
     # A pipe can be read only once.
-    if job.applies(submitter) and all(one.is_file() for one in sources):
+    if job.applies() and all(one.is_file() for one in sources):
         digests = {at: digest_of(files[at], state_of(one.encode() if isinstance(one, str) else read_input(one))) for at, one in enumerate(given)}
         context = digest_of(state_of(module), name, words, placeholder, [(path, state_of(one)) for path, one in common.items()])
         job.join(submitter, group := Group(digests, context, sources=sources))

@@ -1,7 +1,5 @@
 """The output format of WASI programs, as in packages/wasi/src/output.ts."""
 
-from __future__ import annotations
-
 import re
 import struct
 from dataclasses import dataclass, field

@@ -9,8 +9,6 @@ scikit-learn's that must stay on this machine. joblib does not say whose loop it
 recognizes those by the call stack.
 """
 
-from __future__ import annotations
-
 import sys
 import traceback
 from collections.abc import Callable

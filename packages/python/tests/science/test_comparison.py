@@ -306,18 +306,6 @@ class NativeRun(unittest.TestCase):
             r"Not compared.*SIGKILL.*\n.*Not compared.*SIGSEGV.*\n.*Not compared.*both sides",
         )
 
-    def test_an_older_command_costs_only_the_comparison(self):
-        script = """
-            object.__setattr__(askee._client.runtime.find_runtime(None), "sampling", None)
-            results = askee.map(abs, [-1], local=True)
-            print(results.values(), results.comparison["summary"], end=" ")
-            try:
-                askee.map(abs, [-1], local=True, compare="error").values()
-            except askee.AskeeError as error:
-                print(error.code)
-        """
-        self.assertRegex(run(script)[0], r"\[1\] Not compared.*too old.*update Askee.*askee/older-agent")
-
     @unittest.skipUnless(
         (sys.platform, platform.machine()) == ("linux", "x86_64"), "needs glibc's switch for FMA"
     )

@@ -13,6 +13,7 @@ import plain
 
 from askee._campaign import Result
 from askee._client import job, tasks
+from askee._client.resume.continuation import Continuation
 from askee._guest import codec
 
 CALLS_PER_ROUND = 8
@@ -23,8 +24,6 @@ state = types.SimpleNamespace(fuel_per_start=1, fuel_per_call=0, stalls=False)
 
 
 class Submitter:
-    can_continue = False
-
     def __init__(self, options):
         self.plan = {"maxTasks": 100, "replicas": 1, "memoryMb": 1}
         self.agent = types.SimpleNamespace(ask=lambda *_: {"peers": [1]}, control=None)
@@ -77,3 +76,5 @@ def encode_answer(task):
 job.Submitter = Submitter
 tasks.Campaign = Campaign
 plain.PlainRuntime.store = lambda *_: {"module": "", "shared": ""}
+# This agent stores nothing that a later run could continue.
+Continuation.applies = lambda _: False

@@ -81,7 +81,7 @@ def ask(_self, _method, path, body=None):
 def route(segments, body):
     """Answers a request, given the segments of its path after `/v1`."""
     if segments == ["status"]:
-        return {"features": ["jobs", "idempotency"], "node": "node", "peers": []}
+        return {"version": "0.7.0", "node": "node", "peers": []}
     if segments == ["runs", "plan"]:
         return PLAN
     if segments == ["runs"]:

@@ -143,10 +143,6 @@ export type SecondHeader = z.output<typeof secondHeaderSchema>
 export type About = Omit<Header, 'generated'>
 export type SecondAbout = Omit<SecondHeader, 'generated'>
 
-export function toFirstVersion({ wording, ended, orcids, inventory, ...common }: SecondAbout): About {
-  return { ...common, version: 1 }
-}
-
 /** What `record.sig` signs. The prefix keeps a record from passing for another of the node's documents. */
 export function signedBytesOf(header: Uint8Array): Uint8Array {
   return concat(utf8('askee/record/1\0'), header)

@@ -1,20 +1,18 @@
 import { escapeTerminalText, formatCount } from '@askee/core/text'
-import type { Inventory, RecordListing } from '../format/listing.ts'
-import type { Header } from '../format/schema.ts'
+import type { RecordListing } from '../format/listing.ts'
+import type { SecondHeader } from '../format/schema.ts'
 
 const MAX_NAMED = 5
 const HELP = 'See askee help researchers/records'
-/** An agent of 0.6.0 writes records without an inventory. */
-const NO_INVENTORY: Inventory = { withheld: 0, removedFiles: 0, severalVersions: [], contents: [] }
 
 /** Lists a record, with what its author should know before publishing it. */
 export function toListing(
-  header: Header,
+  header: SecondHeader,
   bytes: number,
   home: string,
   homeFoundIn: string | null,
 ): RecordListing {
-  const inventory = header.version === 1 ? NO_INVENTORY : header.inventory
+  const { inventory } = header
   const { withheld, removedFiles, severalVersions } = inventory
   const lost = header.lost - withheld
   const versions = severalVersions

@@ -53,8 +53,7 @@ export async function openParts(
     if (requiresZkProof(signed.manifest)) throw refuse('its results are proofs, which name their volunteers')
     if (signed.manifest.requester !== identity.id) throw refuse('it was sent under another key')
     const list = await evidence.open(signed.manifest.inputs)
-    if (list === undefined)
-      throw refuse('an earlier version of Askee has deleted the list of its inputs. Run the job again')
+    if (list === undefined) throw refuse('the agent no longer has the list of its inputs. Run the job again')
     const inputs = asBuffer(await list.read(0, list.size))
     const names = requester.taskNames(id as CampaignId)
     const count = signed.manifest.count

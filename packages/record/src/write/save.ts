@@ -4,7 +4,7 @@ import { homedir, tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { claimingDiskSpace, renameWithRetry, toFileError } from '@askee/core'
-import { asBuffer } from '../bytes.ts'
+import { asBuffer, invalidRecord } from '../bytes.ts'
 import type { RecordListing } from '../format/listing.ts'
 import { HEADER_PATH, SIGNATURE_PATH } from '../format/paths.ts'
 import { RecordFiles } from '../verify/files.ts'
@@ -60,6 +60,7 @@ export async function saveRecord(
 async function inspect(path: string, { bytes, first }: PathFinder, home: string): Promise<RecordListing> {
   using files = await RecordFiles.open(path, [HEADER_PATH, SIGNATURE_PATH])
   const { header } = await readHeader(files)
+  if (header.version === 1) throw invalidRecord('the agent wrote version 1 of the record format')
   const homeFoundIn = first === undefined ? null : ((await files.pathAt(first)) ?? "the archive's directory")
   return toListing(header, bytes, home, homeFoundIn)
 }

@@ -19,14 +19,13 @@ import type { PlainCall } from '../format/plain/calls.ts'
 import { claimOf, readReceipts, VolunteerTally } from '../format/receipts.ts'
 import {
   FORMAT_VERSION,
-  type Header,
-  headerSchema,
   type Line,
   type PartLine,
   type SecondAbout,
+  type SecondHeader,
+  secondHeaderSchema,
   signedBytesOf,
   type TaskLine,
-  toFirstVersion,
 } from '../format/schema.ts'
 import { type Described, isSuccess, TABLE_HEADER } from '../format/summary.ts'
 import { GeneratedFiles } from '../generated.ts'
@@ -60,11 +59,6 @@ export interface RecordOptions {
   readonly license?: string | undefined
 }
 
-export interface WriteOptions extends RecordOptions {
-  /** Default: the latest. Version 1, for clients of 0.6.0, omits the same data, but has no listing and no plain values. */
-  readonly version?: Header['version'] | undefined
-}
-
 export interface ListOptions extends RecordOptions {
   /** How many entries of each kind to list. Default: as many as a saved record reports. */
   readonly maxEntries?: number | undefined
@@ -79,7 +73,7 @@ export interface ListOptions extends RecordOptions {
 export async function writeRecord(
   components: Components,
   job: RecordedJob,
-  options: WriteOptions = {},
+  options: RecordOptions = {},
 ): Promise<AsyncIterable<Uint8Array>> {
   return joinSmallChunks((await openWriter(components, job, options)).write())
 }
@@ -109,7 +103,7 @@ export async function listRecord(
 async function openWriter(
   components: Components,
   job: RecordedJob,
-  options: ListOptions & WriteOptions,
+  options: ListOptions,
 ): Promise<RecordWriter> {
   const turn = new CooperativeYield(components)
   const parts = await openParts(components, job, turn)
@@ -132,7 +126,6 @@ class RecordWriter {
   readonly #components: Components
   readonly #job: OpenJob
   readonly #options: ListOptions
-  readonly #version: Header['version']
   readonly #authors: readonly ReturnType<typeof parseAuthor>[]
   readonly #created: Date
   readonly #turn: CooperativeYield
@@ -147,13 +140,11 @@ class RecordWriter {
   readonly #common = new BoundedMap<Digest, Described>(8)
   #lines = new TextBuffer()
 
-  constructor(components: Components, job: OpenJob, options: ListOptions & WriteOptions) {
+  constructor(components: Components, job: OpenJob, options: ListOptions) {
     this.#components = components
     this.#job = job
     this.#options = options
-    this.#version = options.version ?? FORMAT_VERSION
-    const toAuthor = this.#version === 1 ? (name: string) => ({ name, orcid: null }) : parseAuthor
-    this.#authors = (options.authors ?? []).map(toAuthor)
+    this.#authors = (options.authors ?? []).map(parseAuthor)
     this.#created = new Date(components.clock.now())
     this.#turn = new CooperativeYield(components)
     this.files = new ContentWriter(this.#created, options.maxInputBytes)
@@ -162,17 +153,17 @@ class RecordWriter {
       this.#values.add(call)
       await this.#turn.pause()
     }
-    this.#generated = new GeneratedFiles(this.#version, { onCall, maxEntries: options.maxEntries })
+    this.#generated = new GeneratedFiles(FORMAT_VERSION, { onCall, maxEntries: options.maxEntries })
   }
 
   /** @returns the header, with as many entries in its inventory as the options ask for */
-  async *write(): Writing<Header> {
+  async *write(): Writing<SecondHeader> {
     const { files } = this
     const generated = this.#generated
     this.#table.append(TABLE_HEADER)
     for (const part of this.#job.parts) yield* this.#part(part)
     yield* this.#flushIndex()
-    const about = this.#version === 1 ? toFirstVersion(this.#describe()) : this.#describe()
+    const about = this.#describe()
     const text = (path: string, content = ''): Writing<Digest> =>
       files.file(path, () => [Buffer.from(content)])
     const hasValues = generated.values.count > 0
@@ -182,13 +173,12 @@ class RecordWriter {
       page: yield* text(paths.PAGE_PATH, generated.page(about)),
       metadata: yield* text(paths.METADATA_PATH, generated.metadata(about)),
     }
-    const header = parse({ ...about, generated: digests }, headerSchema)
+    const header = parse({ ...about, generated: digests }, secondHeaderSchema)
     const signed = Buffer.from(`${JSON.stringify(header, null, 2)}\n`)
     yield* files.file(paths.HEADER_PATH, () => [signed])
     const signature = this.#components.identity.sign(signedBytesOf(signed))
     yield* files.file(paths.SIGNATURE_PATH, () => [signature])
     yield* files.zip.end()
-    if (header.version === 1) return header
     const contents = generated.contents.list(about.program, this.#options.maxEntries)
     return { ...header, inventory: { ...header.inventory, contents } }
   }
@@ -348,7 +338,7 @@ class RecordWriter {
         isResumed: tallies.resumed.of(index) > 0 || undefined,
       }
     }
-    const text = isPublished || this.#version === 1 ? undefined : await this.#calls.formatExcerpt(part, index)
+    const text = isPublished ? undefined : await this.#calls.formatExcerpt(part, index)
     const excerpt = text && (yield* this.files.content('output', digestOf(text), await splitText(text)))
     line.excerpt = excerpt?.content
     this.#values.beginTask(this.#calls.derive.bind(this.#calls, part, index, isPublished))

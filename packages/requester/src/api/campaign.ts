@@ -326,7 +326,7 @@ export interface CampaignSummary
     Pick<CampaignReport, 'id' | 'purpose' | 'state' | 'cancelled' | 'submitted' | 'volunteers'> {
   readonly tasks: number
   readonly accepted: number
-  readonly outcomes?: TaskOutcomes
+  readonly outcomes: TaskOutcomes
   /** Absent for a campaign that ended under an earlier version. */
   readonly ended?: Timestamp
   /** While the campaign runs: when it expires unless it advances, and when that period began. */

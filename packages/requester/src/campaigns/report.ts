@@ -33,7 +33,7 @@ export type CampaignReportInput = Pick<Campaign, 'signed' | 'state' | 'submitted
 export function buildCampaignSummary(
   { signed, state, submitted, turnedAway }: CampaignReportInput,
   now: Timestamp,
-): CampaignSummary {
+): Omit<CampaignSummary, 'outcomes'> {
   const failing = state.tasks.filter((task) => task.attempts.failures && failureToReport(state, task))
   const failed = failing.filter(({ outcome }) => outcome !== null).length
   const doubted = state.tasks.filter((task) => task.status === 'open' && task.delivered !== null).length

@@ -22,7 +22,6 @@ export const recordsFeature = defineFeature({
         const { writeRecord } = await loadRecordPackage()
         const chunks = await writeRecord(components(), jobOf(params.id), {
           ...body,
-          version: body?.version ?? 1,
         })
         return reply.type('application/zip').send(Readable.from(chunks, { objectMode: false }))
       },

@@ -49,7 +49,7 @@ async function start(options: StartOptions, command: Command): Promise<void> {
   if (started) await startWithOptions(client, options, command)
   else if (Object.keys(options).some(isSetting))
     throw usageError('Askee is already running, so these options were not applied. End it first: askee stop')
-  const { node, addresses, listenProblems = [], options: words = [] } = await client.status()
+  const { node, addresses, listenProblems, options: words = [] } = await client.status()
   for (const problem of listenProblems) printNote(`warning: ${problem}`)
   const state = `Askee ${started ? 'runs in the background' : 'is already running'}`
   const hints = [

@@ -12,12 +12,12 @@ export function formatBootstrapPeers(
   width: number,
 ): string[] {
   const indent = ' '.repeat(width)
-  if (firstPeers?.length === 0 && connected === 0) {
+  if (firstPeers.length === 0 && connected === 0) {
     return [
       `${indent}no first peer is known: only agents on the local network are found. Open an invitation, or start the agent with --bootstrap ADDRESS`,
     ]
   }
-  return (firstPeers ?? []).flatMap(({ address, state, error = '', remedy = '' }) =>
+  return firstPeers.flatMap(({ address, state, error = '', remedy = '' }) =>
     state === 'failed'
       ? [
           `${'NETWORK'.padEnd(width)}first peer ${escapeTerminalText(address)}`,

@@ -25,7 +25,7 @@ export async function waitForDirectPath(
 ): Promise<string | undefined> {
   const deadline = systemClock.monotonic() + ATTEMPT_TIMEOUT
   for (let polls = 0; systemClock.monotonic() < deadline; polls++) {
-    const path = (await client.status()).paths?.find(({ node }) => node === peer)
+    const path = (await client.status()).paths.find(({ node }) => node === peer)
     if (path?.kind !== 'signaling') break
     if (isBlockedPath(path)) return describeBlockedPeers({ blockedPeers: { count: 1, example: path } })
     if (polls === 0) printNote('Trying a direct connection to the project…')

@@ -37,12 +37,11 @@ export function createStatusCommand(): Command {
       if (options.id === true) return printToStdout(status.node)
       const consents = status.consents.suspended === 0 ? [] : await client.consents()
       // A consent that an alarm has suspended is resumed by answering that alarm.
-      const suspects = new Set(status.alarms?.map(({ node }) => node))
+      const suspects = new Set(status.alarms.map(({ node }) => node))
       const suspended = consents.filter(
         ({ phase, requester }) => phase === 'suspended' && !suspects.has(requester),
       )
-      // The oldest agents have no work state.
-      const obstacles = await client.state().then(formatWorkObstacles, () => [])
+      const obstacles = formatWorkObstacles(await client.state())
       const alert = mode === 'normal' ? undefined : await explainFleetAlert(client)
       const lines = statusLines(status, mode, suspended, obstacles, alert)
       printToStdout(makeCommandsPasteable(tailorTo('stdout', lines.join('\n'))))
@@ -74,8 +73,8 @@ function statusLines(
     ),
     ...formatConnections(status),
     ...pathLines(status),
-    ...formatBootstrapPeers(status.firstPeers, status.connections?.open ?? status.peers.length, 10),
-    ...(status.listenProblems ?? []).map((problem) => `NETWORK   ${escapeTerminalText(problem)}`),
+    ...formatBootstrapPeers(status.firstPeers, status.connections.open, 10),
+    ...status.listenProblems.map((problem) => `NETWORK   ${escapeTerminalText(problem)}`),
     ...(status.certificateProblem === undefined
       ? []
       : [`ALARM     ${escapeTerminalText(status.certificateProblem)}`]),
@@ -96,26 +95,14 @@ function statusLines(
     ...backupLines(status.backups),
     ...auditLines(status.audit),
     ...Object.entries(worker.credit).map(([requester, fuel]) => `credit    ${fuel} fuel from ${requester}`),
-    ...(status.alarms === undefined ? legacyAlarmLines(status) : formatAlarms(status.alarms)),
+    ...formatAlarms(status.alarms),
     ...formatVolunteerWarnings(status.volunteerWarnings),
     ...formatExpiries(status.expiries),
   ]
 }
 
-/** The alarms of an agent up to version 0.6.0, which has no single list. */
-function legacyAlarmLines({ keyAlarms = [], backups, audit }: NodeStatusView): string[] {
-  const auditAlarms = audit.alarms.map(({ code, text }) => `${code}: ${text}. See: askee audit verify`)
-  return [...keyAlarms, ...(backups?.alarms ?? []), ...auditAlarms].map(
-    (text) => `ALARM     ${escapeTerminalText(text)}`,
-  )
-}
-
 /** Formats the number of peers and its limit, with a warning if the node has been full. */
-export function formatConnections({
-  peers,
-  connections,
-}: Pick<NodeStatusView, 'peers' | 'connections'>): string[] {
-  if (connections === undefined) return [`peers     ${peers.length}`]
+export function formatConnections({ connections }: Pick<NodeStatusView, 'connections'>): string[] {
   const { open, limit, refused, lastRefusedAt, remedy } = connections
   const count = `peers     ${open} of at most ${limit}`
   if (lastRefusedAt === null) return [count]
@@ -128,9 +115,8 @@ export function formatConnections({
 
 /** Formats whether each peer is direct or relayed, and why. */
 function pathLines(status: NodeStatusView): string[] {
-  const { paths, connections, stunServers = [] } = status
-  if (paths === undefined) return []
-  const more = (connections?.open ?? 0) - paths.length
+  const { paths, connections, stunServers } = status
+  const more = connections.open - paths.length
   const blocked = describeBlockedPeers(status)
   return [
     ...paths.map(({ node, text }) => `          ${shortNodeId(node)}  ${escapeTerminalText(text)}`),
@@ -153,7 +139,7 @@ function consentLines({ live, suspended, open, over }: NodeStatusView['consents'
     `consents  ${counts.join(', ')}${nobody}`,
     ...listSome(live, 'askee consent list', ({ id, requester, purpose, expires, running, use }) => [
       `          ${id.slice(0, 8)}  ${running === 0 ? 'nothing runs' : `${formatCount(running, 'task')} running`} for ${shortNodeId(requester)}, "${escapeTerminalText(purpose)}", until ${formatUtcMinute(expires)}`,
-      ...(use === undefined ? [] : [`                    ${formatUsage(use)}`]),
+      `                    ${formatUsage(use)}`,
     ]),
   ]
 }
@@ -186,7 +172,6 @@ const SLEEP_WORDS = {
 } as const
 
 function trafficLines(traffic: NodeStatusView['traffic']): string[] {
-  if (traffic === undefined) return []
   const { monthBytes, previousMonthBytes, totalBytes, capBytes } = traffic
   const size = (bytes: number): string =>
     bytes < 1e9 ? `${decimal(bytes / 1e6)} MB` : `${decimal(bytes / 1e9)} GB`
@@ -197,7 +182,6 @@ function trafficLines(traffic: NodeStatusView['traffic']): string[] {
 }
 
 function processorLines({ processor }: NodeStatusView['worker']): string[] {
-  if (processor === undefined) return []
   const { used, allowed } = processor
   return [`processor ${decimal(used)} % of all processors taken, ${decimal(allowed)} % allowed now`]
 }
@@ -250,7 +234,6 @@ function listSome<T>(items: readonly T[], command: string, format: (item: T) => 
 }
 
 function backupLines(backups: NodeStatusView['backups']): string[] {
-  if (backups === undefined) return []
   const { places, newest } = backups
   return [
     places === 0

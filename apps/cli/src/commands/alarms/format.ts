@@ -1,5 +1,4 @@
 import type { AlarmAnswer, AlarmKind, AlarmView, ControlClient } from '@askee/client'
-import { errorCode } from '@askee/core'
 import { shortNodeId } from '@askee/core/text'
 import { describeAlarm, findByCode } from '@askee/dashboard/english'
 import { escapeTerminalText } from '../../terminal/output.ts'
@@ -15,14 +14,6 @@ const NEXT_COMMANDS = {
   'key-use': 'Replace them with: askee keys emergency --reason TEXT',
   backup: 'See them with: askee recovery status',
 } satisfies Partial<Record<AlarmKind, string>>
-
-/** The open alarms. An agent up to version 0.6.0 has no such list. */
-export function listAlarms(client: Pick<ControlClient, 'alarms'>): Promise<AlarmView[]> {
-  return client.alarms().catch((error: unknown) => {
-    if (errorCode(error) === 'control/not-found') return []
-    throw error
-  })
-}
 
 /** An alarm's id with its computer's id shortened, which `askee alarms` accepts. */
 export function shortAlarmId({ kind, node }: AlarmView): string {

@@ -1,9 +1,9 @@
 import type { ControlClient, WorkStateView } from '@askee/client'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { type JsonOption, printResult } from '../../terminal/output.ts'
-import { formatExpiries, listExpiries } from '../agent/expiries.ts'
+import { formatExpiries } from '../agent/expiries.ts'
 import { LISTED_EXPIRY } from '../volunteer/reasons.ts'
-import { explainFleetAlert, formatAlarms, listAlarms } from './format.ts'
+import { explainFleetAlert, formatAlarms } from './format.ts'
 
 /** Prints the work state, followed by the reason for a fleet's alert, the open alarms and the expiries. */
 export async function explainWithAlarms(
@@ -12,8 +12,8 @@ export async function explainWithAlarms(
   formatState: (state: WorkStateView) => string[],
 ): Promise<void> {
   const state = await client.state()
-  const alarms = await listAlarms(client)
-  const expiries = await listExpiries(client)
+  const alarms = await client.alarms()
+  const expiries = await client.expiries()
   const isListed = expiries.some(({ kind, hasExpired }) => kind === 'consent' && hasExpired)
   const all = state.reasons.map((one) =>
     isListed && one.code === 'consent/expired' ? { ...one, code: LISTED_EXPIRY } : one,

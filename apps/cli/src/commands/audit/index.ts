@@ -252,7 +252,7 @@ function complianceText({ profiles, holds }: ComplianceReportView): string {
       text,
     ]),
   )
-  const controls = profiles.flatMap(({ id, title, checked = ['its rules for the log'], unchecked = [] }) => [
+  const controls = profiles.flatMap(({ id, title, checked, unchecked = [] }) => [
     `${id}: ${title}`,
     ...checked.map((control) => `  checked      ${control}`),
     `  not checked  ${[...unchecked, 'anything else outside this log'].join(', ')}\n`,

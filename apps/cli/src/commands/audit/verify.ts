@@ -1,5 +1,4 @@
 import type { AuditVerificationView } from '@askee/client'
-import { AskeeError } from '@askee/core'
 import type { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
@@ -23,11 +22,6 @@ export function createAuditVerifyCommand(): Command {
       if (key !== undefined && !/^[0-9a-f]{32}$/.test(key))
         throw usageError(`expected an audit key of 32 hexadecimal digits, received "${options.key}"`)
       const verified = await createClient(options).verifyAudit({ key })
-      if (key !== undefined && verified.sealed === null)
-        throw new AskeeError(
-          'cli/older-agent',
-          'The running agent is older than this command and did not check the key. Stop it and start it again: askee agent',
-        )
       printResult(options, verified, () => makeCommandsPasteable(formatVerification(verified)))
       if (verified.verdict === 'changed') process.exitCode = EXIT_CODES.failure
       if (verified.verdict === 'unwitnessed') process.exitCode = EXIT_CODES.unwitnessed

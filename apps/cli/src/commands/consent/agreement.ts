@@ -33,7 +33,7 @@ export async function buildConsentPrompt(
     differences,
     replaces,
     notes: [
-      ...(processors === undefined ? [] : [describeProcessors(processors)]),
+      describeProcessors(processors),
       SEEN_AT_ONCE,
       ...(await describeBatteryRule(client)),
       ...(domain === null || domainConfirmed ? [] : [unconfirmed]),

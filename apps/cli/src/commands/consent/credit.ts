@@ -39,9 +39,6 @@ function formatCreditName({ name, isDelivered }: CreditNameView, isChange: boole
     'A record that is already published cannot be recalled.',
     ...(isDelivered
       ? []
-      : [
-          'The project has not confirmed this: it is offline, or runs an older Askee.',
-          'Your agent keeps trying while it runs.',
-        ]),
+      : ['The project has not confirmed this: it may be offline.', 'Your agent keeps trying while it runs.']),
   ].join('\n')
 }

@@ -19,7 +19,7 @@ import {
 } from '../../terminal/output.ts'
 import { alignRight, formatTable } from '../../terminal/table.ts'
 import { formatLocalTime } from '../../terminal/time.ts'
-import { formatAlarms, listAlarms } from '../alarms/format.ts'
+import { formatAlarms } from '../alarms/format.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { readTextArgument } from '../files.ts'
 import { createCommandGroup } from '../options.ts'
@@ -52,7 +52,7 @@ function createConsentListCommand(): Command {
       const consents = await client.consents(options.all === true ? 'all' : 'given')
       printResult(options, consents, consents.length === 0 ? nothingListed(options) : formatConsentTable)
       if (options.json === true) return
-      const alarms = await listAlarms(client)
+      const alarms = await client.alarms()
       const ofProjects = alarms.filter(({ node }) => consents.some(({ requester }) => requester === node))
       for (const line of formatAlarms(ofProjects)) printToStdout(makeCommandsPasteable(line))
     })

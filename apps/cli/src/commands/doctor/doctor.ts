@@ -1,7 +1,7 @@
 import { constants } from 'node:fs'
 import { access, realpath, stat } from 'node:fs/promises'
 import type { PreflightProblem } from '@askee/agent'
-import { type ControlClient, hasAgentFeature, type NodeStatusView, type SignalsView } from '@askee/client'
+import type { ControlClient, NodeStatusView, SignalsView } from '@askee/client'
 import { errorCode, errorText, fileErrorReason, shellQuote, systemClock, systemTimers } from '@askee/core'
 import type { EngineDescription, ExecutorPolicy } from '@askee/sandbox'
 import type { FortranTool } from '@askee/toolchain'
@@ -123,7 +123,7 @@ async function checkAgent(
   client: ControlClient,
   status: NodeStatusView,
 ): Promise<NodeStatusView['executor'] | string> {
-  const { problem } = hasAgentFeature(status, 'problems') ? await client.checkSandbox() : { problem: null }
+  const { problem } = await client.checkSandbox()
   return problem ?? status.executor
 }
 

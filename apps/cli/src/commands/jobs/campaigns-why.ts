@@ -1,7 +1,6 @@
-import { type ControlClient, groupJobs, hasAgentFeature, type QueuedJob } from '@askee/client'
+import { type ControlClient, groupJobs, type QueuedJob } from '@askee/client'
 import { describeWaits, formatTaskFailure, withFlags } from '@askee/jobs'
 import type { Command } from 'commander'
-import { usageError } from '../../exit.ts'
 import { extractAgentOptions, withNpxPrefix } from '../../terminal/hints.ts'
 import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
@@ -15,10 +14,6 @@ export function createJobsWhyCommand(): Command {
     .argument('[job...]', `${JOBS_HELP} (default: all that have not ended)`)
     .action(async (words: string[], options: ClientOptions) => {
       const client = createClient(options)
-      if (!hasAgentFeature(await client.status(undefined, 0), 'waits'))
-        throw usageError(
-          'the agent runs an older version, which cannot explain jobs. Restart it: askee agent',
-        )
       const all = await client.campaigns()
       const jobs =
         words.length > 0

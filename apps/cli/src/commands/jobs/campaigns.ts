@@ -3,7 +3,6 @@ import {
   type CampaignScheduleView,
   type CampaignSummaryView,
   groupJobs,
-  hasAgentFeature,
   mergeTransfers,
   type QueuedJob,
 } from '@askee/client'
@@ -145,8 +144,6 @@ async function schedule(
   options: ClientOptions,
 ): Promise<void> {
   const client = createClient(options)
-  if (!hasAgentFeature(await client.status(undefined, 0), 'queue'))
-    throw usageError('the agent runs an older version without a queue. Restart it: askee agent')
   const all: CampaignSummaryView[] = []
   await changeJobs(
     selectJobs(await client.campaigns(), words, 'running'),
@@ -204,8 +201,6 @@ async function deleteJobs(
     throw usageError('name the jobs to delete, or select them with a filter such as --older-than 30d')
   const client = createClient(options)
   const before = await client.status(undefined, 0)
-  if (!hasAgentFeature(before, 'jobs'))
-    throw usageError('the agent runs an older version, which cannot delete jobs. Restart it: askee agent')
   const all = await client.campaigns()
   const jobs = (words.length > 0 ? selectJobs(all, words, 'none') : groupJobs(all)).filter((job) =>
     matchesFilters(job, options),
@@ -216,7 +211,7 @@ async function deleteJobs(
   if (deleted.length > 0)
     await client.deleteCampaigns({ ids: deleted.flatMap((job) => job.campaigns.map(({ id }) => id)), force })
   for (const { id, running, campaigns } of kept) {
-    const hasReplaced = campaigns.some((one) => !one.fetched && one.accepted !== one.outcomes?.outputs)
+    const hasReplaced = campaigns.some((one) => !one.fetched && one.accepted !== one.outcomes.outputs)
     const target = `${shortId(id)}${extractAgentOptions(process.argv)}`
     printNpxHint(
       running.length > 0
@@ -256,9 +251,7 @@ export function formatCampaignTable(campaigns: readonly CampaignSummaryView[]): 
       `${job.title}${cancelled === null ? '' : ` (cancelled: ${cancelled})`}`,
     ].map(escapeTerminalText)
   })
-  // An older agent does not know whether the program of an accepted result succeeded.
-  const done = campaigns.every(({ outcomes }) => outcomes) ? 'succeeded' : 'accepted'
-  const numbers = [done, 'failed', 'time left', 'priority'].map(alignRight)
+  const numbers = ['succeeded', 'failed', 'time left', 'priority'].map(alignRight)
   return formatTable(['job', 'state', 'submitted', 'owner', ...numbers, 'program', 'output', 'name'], rows)
 }
 

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { type ControlClient, hasAgentFeature, type RecordListingView } from '@askee/client'
+import type { ControlClient, RecordListingView } from '@askee/client'
 import { MIB } from '@askee/core/units'
 import { type SelectedJob, selectJobs } from './job-selection.ts'
 import { describeContents } from './record-listing.ts'
@@ -24,9 +24,6 @@ export interface ExportedRecord extends RecordListingView {
   readonly report: string
 }
 
-const OLDER_AGENT =
-  'the agent runs an older version, which cannot list what this record publishes, and includes programs and files that you have replaced. Update Askee there, restart the agent, and save the record again'
-
 /** Saves or lists the record of the job with this name or id. */
 export async function exportRecord(
   client: ControlClient,
@@ -50,9 +47,8 @@ export async function exportRecord(
   await checkTarget(resolve(path))
   // The file itself has only the first names.
   const whole = all ? await list() : undefined
-  const version = hasAgentFeature(await client.status(), 'record-listing') ? 2 : undefined
-  if (version === undefined) notes.push(OLDER_AGENT)
-  const saved = await saveRecord(await client.jobRecord(campaign, { ...options, version }), path, {
+  // Without `version`, an agent of 0.7.0 writes version 1.
+  const saved = await saveRecord(await client.jobRecord(campaign, { ...options, version: 2 }), path, {
     onProgress,
   })
   return describeRecord({ ...saved, contents: whole?.contents ?? saved.contents }, notes)

@@ -18,7 +18,6 @@ import { shortId } from './waiting.ts'
 /** The notices that suggest a command for the same agent. */
 const WITH_COMMANDS: readonly NoticeCode[] = [
   'admission',
-  'agent-outdated',
   'agent-stopped',
   'expiry',
   'open-alarm',

@@ -93,7 +93,7 @@ export class OutputFolder {
     const path = join(this.path, `${index}.${ending}`)
     const found = await hashOf(createReadStream(path)).catch(() => undefined)
     const expected = await hashOf(pieces)
-    // Earlier versions also stored the output of a task that trapped as `.out`.
+    // A folder may also have the output of a task that trapped as `.out`.
     if (found === undefined && ending === 'failed') return
     if (found !== expected) this.changed.push(path)
   }

@@ -212,7 +212,7 @@ export async function showResults(
       `${formatCount(changed.length, 'file')} changed after being written: ${names}. Delete such a file, and the same command restores it.`,
     )
   }
-  // An older agent lacks the route. Without the mark, an agent only keeps the results longer.
+  // Without the mark, the agent only keeps the results longer.
   if (folder !== undefined && changed.length === 0)
     await client.annotateCampaign(id, { fetched: true }).catch(() => undefined)
   if (changed.length > 0 || view.tasks.some((task) => task.state !== 'accepted'))

@@ -29,7 +29,7 @@ import { collectOptionValues, createExecutorOption, createIntegerParser } from '
 import { addCampaignOptions, JOB_OPTION_GROUPS } from './campaign-options.ts'
 import { InterruptNotice } from './interrupt-notice.ts'
 import { createTerminalContext } from './job-events.ts'
-import { legacyPythonOptions } from './python-staging.ts'
+import { assertSupportedPythonPackage } from './python-package.ts'
 import { reportWhileWaiting } from './waiting.ts'
 
 interface RunCommandOptions extends ParsedRunOptions, ClientOptions {
@@ -193,7 +193,8 @@ async function run(
     ...given
   } = options
   const assurance = command.getOptionValueSource('assurance') === 'default' ? undefined : given.assurance
-  const parsed = parseRunOptions({ ...given, assurance, ...legacyPythonOptions(options.files) })
+  assertSupportedPythonPackage(options.files)
+  const parsed = parseRunOptions({ ...given, assurance })
   const again = options.outputDir === undefined ? undefined : ', and the same command resumes it'
   const notice = new InterruptNotice(again)
   const context = createTerminalContext(

@@ -1,16 +1,9 @@
-import {
-  type CampaignSummaryView,
-  type ControlClient,
-  hasAgentFeature,
-  type StoryEventView,
-  type TaskStoryView,
-} from '@askee/client'
+import type { CampaignSummaryView, ControlClient, StoryEventView, TaskStoryView } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { formatDataSize, formatDuration, shortNodeId } from '@askee/core/text'
 import { MINUTE, SECOND } from '@askee/core/units'
 import { loadTaskNames } from '@askee/jobs'
 import type { Command } from 'commander'
-import { usageError } from '../../exit.ts'
 import { escapeTerminalText, printNote, printResult } from '../../terminal/output.ts'
 import { alignRight, formatTable } from '../../terminal/table.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
@@ -72,8 +65,6 @@ export function createStoryCommand(): Command {
 
 async function printStory(word: string, name: string, options: ClientOptions): Promise<void> {
   const client = createClient(options)
-  if (!hasAgentFeature(await client.status(undefined, 0), 'history'))
-    throw usageError('the agent runs an older version, which records no stories. Restart it: askee agent')
   const campaigns = selectJobs(await client.campaigns(), [word], 'running', printNote).flatMap(
     (job) => job.campaigns,
   )

@@ -1,4 +1,3 @@
-import { hasAgentFeature } from '@askee/client'
 import { digestOf, utf8 } from '@askee/core'
 import {
   assertWithinInvitationLimits,
@@ -100,8 +99,6 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
 
   using _listener = notice.listen()
   const status = await client.status(undefined, 0)
-  if (options.idempotencyKey !== undefined && !hasAgentFeature(status, 'idempotency'))
-    throw usageError('the agent runs an older version without --idempotency-key. Restart it: askee agent')
   const idempotencyKey = scopeKey(options.idempotencyKey, task.module, inputs)
   const id = await sendCampaign(client, plan, inputs, emit, { status, idempotencyKey })
   await folder?.belongTo(id)

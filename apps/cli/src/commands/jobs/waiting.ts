@@ -152,7 +152,7 @@ export function createProgressFormatter(): ProgressFormatter {
     const maxOf = (of: (campaign: CampaignSummaryView) => number | undefined): number =>
       Math.max(0, ...campaigns.map((campaign) => of(campaign) ?? 0))
     // A later campaign may have taken over tasks of an ended one.
-    const takenOver = sum((c) => (c.state === 'running' ? 0 : c.tasks - (c.outcomes?.tasks ?? c.tasks)))
+    const takenOver = sum((c) => (c.state === 'running' ? 0 : c.tasks - c.outcomes.tasks))
     const tasks = sum((c) => c.tasks) - takenOver
     const decided = sum((c) => c.accepted + c.undecided) - takenOver
     const provisional = sum((c) => c.provisional)
@@ -165,7 +165,7 @@ export function createProgressFormatter(): ProgressFormatter {
     const frozen = maxOf((c) => c.volunteers.frozen)
     const paused = maxOf((c) => c.volunteers.paused)
     const unconsented = maxOf((c) => c.volunteers.unconsented)
-    const failed = sum((c) => c.outcomes?.failed ?? c.failed)
+    const failed = sum((c) => c.outcomes.failed)
     const refused = sum((c) => c.refused)
     const answered = sum((c) => c.answered)
     const doubted = sum((c) => c.doubted)

@@ -4,7 +4,7 @@ import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeTerminalText, printResult } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
-import { formatAlarms, listAlarms } from '../alarms/format.ts'
+import { formatAlarms } from '../alarms/format.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 
 export function createPartnersCommand(): Command {
@@ -15,7 +15,7 @@ export function createPartnersCommand(): Command {
       const partners = await client.behavior()
       if (partners.length === 0)
         return printResult(options, partners, 'this computer has worked with nobody yet')
-      printResult(options, partners, formatPartners(partners, await listAlarms(client)))
+      printResult(options, partners, formatPartners(partners, await client.alarms()))
     })
 }
 

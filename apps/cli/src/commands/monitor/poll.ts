@@ -156,9 +156,9 @@ function defaultWatchStatePath(folder: string): string {
   const logs = normalizePath(envPaths('askee', { suffix: '' }).log)
   const pathFor = (absolute: string): string =>
     join(logs, 'monitor', `${createHash('sha256').update(absolute).digest('hex').slice(0, 16)}.json`)
-  // Earlier versions did not resolve symbolic links.
-  const legacy = pathFor(resolve(folder))
-  return existsSync(legacy) || !existsSync(folder) ? legacy : pathFor(realpathSync(folder))
+  // A state file may exist under the path whose symbolic links are not resolved.
+  const unresolved = pathFor(resolve(folder))
+  return existsSync(unresolved) || !existsSync(folder) ? unresolved : pathFor(realpathSync(folder))
 }
 
 /**

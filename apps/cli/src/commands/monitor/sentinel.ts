@@ -56,7 +56,7 @@ function collectMappings(text: string, earlier: Mapping[] = []): Mapping[] {
 }
 
 function show(view: TelemetryView, { json }: ClientOptions): void {
-  const { folder, problem, sources, unmapped, damages, skipped = [] } = view
+  const { folder, problem, sources, unmapped, damages, skipped } = view
   if (problem !== null) process.exitCode = EXIT_CODES.failure
   if (json === true) {
     printJson(view)

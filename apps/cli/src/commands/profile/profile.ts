@@ -30,7 +30,7 @@ async function collectProfile(options: ProfileOptions): Promise<MachineProfile> 
   const { createActivitySignalSampler, readHardware } = await import('@askee/profile')
   const client = createClient(options)
   const status = await client.status().catch(nullOnError('client/unreachable'))
-  const agentSignals = status && (await client.signals().catch(nullOnError('control/not-found')))
+  const agentSignals = status && (await client.signals())
   const watch = createActivitySignalSampler({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
   try {
     // The load of other programs is measured between two readings.

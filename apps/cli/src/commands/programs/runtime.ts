@@ -23,7 +23,7 @@ import { printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { type ClientOptions, createClient } from '../client.ts'
 import { createTerminalContext } from '../jobs/job-events.ts'
-import { legacyPythonOptions } from '../jobs/python-staging.ts'
+import { assertSupportedPythonPackage } from '../jobs/python-package.ts'
 import { createIntegerParser } from '../options.ts'
 
 interface RuntimeOptions extends ClientOptions {
@@ -95,6 +95,7 @@ function locatePythonPackage(): string {
 
 async function show(options: RuntimeOptions): Promise<void> {
   if (options.pipUrl === true) return printToStdout(locatePythonPackage(), 'verbatim')
+  assertSupportedPythonPackage(options.files)
   const context = createTerminalContext()
   const runtime = await findRuntime(options.runtime, context)
   const contents = await listRuntimeContents(runtime)
@@ -125,7 +126,6 @@ async function store(
     library: runtime.library,
     inlineBytes: 0,
     followLinks: options.followLinks,
-    ...legacyPythonOptions(options.files),
   }
   const common = await CommonFiles.find(files, context)
   const source = runtime.library[0]?.source ?? ''

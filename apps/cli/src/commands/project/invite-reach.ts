@@ -12,7 +12,7 @@ const REACH_NOTES = {
 /** Explains how to become reachable from the internet, if this node is not. */
 export function reachWarning(
   { reach, route }: OwnInvitationView,
-  { firstPeers = [], peers }: NodeStatusView,
+  { firstPeers, peers }: NodeStatusView,
 ): string[] {
   if (reach === 'internet' && route !== 'direct') return []
   if (reach === 'network' && route === 'relay') {

@@ -1,11 +1,5 @@
 import { writeFile } from 'node:fs/promises'
-import {
-  type ControlClient,
-  describeAdmission,
-  hasAgentFeature,
-  hasFreePlace,
-  type OwnInvitationView,
-} from '@askee/client'
+import { type ControlClient, describeAdmission, hasFreePlace, type OwnInvitationView } from '@askee/client'
 import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
 import { fileErrorReason } from '@askee/core'
 import { Command, Option } from 'commander'
@@ -124,8 +118,6 @@ async function create(options: CreateOptions): Promise<void> {
   // Fail before asking for a name if no agent runs.
   const status = await client.status()
   const isPrivate = options.private || own || maxMachines !== undefined || label !== undefined
-  if (isPrivate && !hasAgentFeature(status, label === undefined ? 'admission' : 'sites'))
-    throw usageError('this agent is too old for such private invitations. Update it, and restart it')
   const wasOpen = isPrivate && (await readAdmissionMode(client)) === 'anyone'
   await preparePageFolder(options)
   const name = options.name ?? (await askForName(options))
@@ -167,7 +159,7 @@ async function create(options: CreateOptions): Promise<void> {
       : 'Keep this agent running: the code leads to it. Send work for it with: askee run'
   // A relay that the user has set up, and that fails, is worth its explanation.
   const hasRelayProblem =
-    invitation.route === 'relay' || status.firstPeers?.some(({ state }) => state === 'failed')
+    invitation.route === 'relay' || status.firstPeers.some(({ state }) => state === 'failed')
   const isBrief = !showsDetails('stderr') && !hasRelayProblem
   const summary = [
     ...Object.values(files).map((file) => `The code is in ${file}.`),

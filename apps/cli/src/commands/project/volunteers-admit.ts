@@ -6,7 +6,6 @@ import {
   type VolunteerChange,
   type VolunteerState,
 } from '@askee/client'
-import { errorCode } from '@askee/core'
 import { Argument, type Command } from 'commander'
 import { formatCount } from '../../terminal/count.ts'
 import { extractAgentOptions, makeCommandsPasteable, printNpxHint } from '../../terminal/hints.ts'
@@ -73,16 +72,10 @@ const LOOPHOLES: Readonly<Partial<Record<AdmissionModeView, string>>> = {
     'With a private invitation that is still valid, it can return under a new id, unless it is a site. To prevent that: askee invite withdraw ID',
 }
 
-/** The project's mode. An agent of an earlier version has no such route, and admits anyone. */
 export async function readAdmissionMode(
   client: Pick<ControlClient, 'admission'>,
 ): Promise<AdmissionModeView> {
-  try {
-    return (await client.admission()).mode
-  } catch (error) {
-    if (errorCode(error) === 'control/not-found') return 'anyone'
-    throw error
-  }
+  return (await client.admission()).mode
 }
 
 /** Reports the volunteers that their standing leaves without work, if there are any and the agent can list them. */
@@ -162,7 +155,7 @@ function createDecisionCommand(name: string, { description, change, done, note }
       const isAgainst = note !== undefined || change.decision === 'forgotten'
       const line = ({ node, standing, own }: (typeof changed)[number]): string => {
         const mark = own && change.own === undefined ? ' as your own' : ''
-        return `${node} ${done}${standing === undefined || isAgainst ? '' : `; ${describeStanding(standing)}${standing.status === 'admitted' ? mark : ''}`}`
+        return `${node} ${done}${isAgainst ? '' : `; ${describeStanding(standing)}${standing.status === 'admitted' ? mark : ''}`}`
       }
       try {
         for (const volunteer of volunteers) changed.push(await client.changeVolunteer(volunteer, change))

@@ -64,7 +64,7 @@ export function createVolunteersCommand(): Command {
       const { state, sort, offset, limit } = options
       const client = createClient(options)
       const page = await client.volunteers({ search, state, sort, offset, limit })
-      const { volunteerWarnings, expiries = [] } = await client.status(undefined, 0)
+      const { volunteerWarnings, expiries } = await client.status(undefined, 0)
       const warnings = formatVolunteerWarnings(volunteerWarnings).map((line) => makeCommandsPasteable(line))
       const ofProject = expiries.filter(({ kind }) =>
         ['volunteer-consents', 'invitation', 'invitation-file'].includes(kind),
@@ -111,7 +111,7 @@ function formatVolunteers({ totals, matches, volunteers }: VolunteerPageView, of
   const next = end < matches ? `; for the next page, add --offset ${end}` : ''
   const position = volunteers.length < matches ? `\n${offset + 1} to ${end} of ${matches}${next}` : ''
   const standings = volunteers.flatMap(({ node, standing, faultyHosts }) =>
-    standing === undefined || standing.status === 'admitted'
+    standing.status === 'admitted'
       ? []
       : `\n\n${node}: ${faultyHosts ? escapeTerminalText(describeFaultyHosts(faultyHosts)) : describeStanding(standing)}`,
   )

@@ -5,7 +5,7 @@ import { shortNodeId } from '@askee/core/text'
 import { formatCount } from '../../terminal/count.ts'
 import { escapeTerminalText } from '../../terminal/output.ts'
 
-type Placement = Pick<LastingFragmentView, 'holders' | 'wanted' | 'shortage'>
+type Placement = Pick<PersonalityView['fragments']['own'][number], 'holders' | 'wanted' | 'shortage'>
 type Names = LastingFragmentView['names']
 
 function listNodes(nodes: readonly string[], names: Names): string {
@@ -48,10 +48,10 @@ function formatHeld(
 
 export function formatFragments({ own, lasting, others }: PersonalityView['fragments']): string[] {
   return [
-    ...own.flatMap((placement) => formatPlacement(placement.kind, placement, lasting?.names)),
-    ...(lasting ? formatPlacement('lasting', lasting, lasting.names) : []),
+    ...own.flatMap((placement) => formatPlacement(placement.kind, placement, lasting.names)),
+    ...formatPlacement('lasting', lasting, lasting.names),
     formatHeld(others, 'fragment', 'memory'),
-    ...(lasting ? [formatHeld(lasting.others, 'lasting fragment', 'disk')] : []),
+    formatHeld(lasting.others, 'lasting fragment', 'disk'),
   ]
 }
 
@@ -70,7 +70,7 @@ export function listCodeWarnings({ dependsOn, oldCode, names }: LastingFragmentV
     dependsOn &&
       `The recovery code depends on one computer: ${listNodes([dependsOn.node], names)} at ${escapeTerminalText(dependsOn.host)}. It finds your projects and rules only while that project or relay is online.`,
     projects.length > 0 &&
-      `The replaced code can still take your place in: ${listNodes(projects, names)}. Askee tells the project once it is online, runs 0.6.0 or later, and has your consent.`,
+      `The replaced code can still take your place in: ${listNodes(projects, names)}. Askee tells the project once it is online and has your consent.`,
     validIn.length > 0 &&
       `The replaced code stays valid beside the new one in: ${listNodes(validIn, names)}. Your membership there has been on several computers, so the project cannot tell which is yours. To shut out a thief: askee help volunteers/new-computer#my-recovery-code-was-stolen`,
     holders.length > 0 &&

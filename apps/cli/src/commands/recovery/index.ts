@@ -42,7 +42,7 @@ async function resolveAgentTarget(name: string, client: ControlClient): Promise<
   if (getTargetNodeId(name) !== undefined) return name
   const path = resolve(name)
   if (!/^askee-12D3KooW\w{44}$/.test(basename(path))) return path
-  // Earlier versions accepted the inner folder as a target of its own.
+  // The stored targets may include the inner folder itself.
   return (await client.recovery()).places.some(({ place }) => place === path) ? path : dirname(path)
 }
 

@@ -1,4 +1,3 @@
-import { hostname } from 'node:os'
 import { type ControlClient, formatRecoverySheet, type LastingFragmentView } from '@askee/client'
 import { shortNodeId } from '@askee/core/text'
 import { escapeTerminalText } from '../../terminal/output.ts'
@@ -15,13 +14,12 @@ interface SheetFacts extends Pick<LastingFragmentView, 'names' | 'dependsOn'> {
 }
 
 export async function identifyComputer(client: ControlClient): Promise<SheetFacts['computer']> {
-  // An older agent has no route for pairing.
-  const { name } = await client.pairing().catch(() => ({ name: hostname() }))
+  const { name } = await client.pairing()
   return { node: (await client.status(undefined, 0)).node, name }
 }
 
 /** The file of `askee personality code --sheet`. It has the sections of the window's sheet, and names the command. */
-export function formatSheetFile({ code, computer, names = {}, dependsOn, now }: SheetFacts): string {
+export function formatSheetFile({ code, computer, names, dependsOn, now }: SheetFacts): string {
   const projects = Object.values(names).map((name) => `"${escapeTerminalText(name)}"`)
   const sections = [
     {

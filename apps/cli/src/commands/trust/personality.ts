@@ -8,7 +8,6 @@ import type {
   PersonalityView,
   RestoredView,
 } from '@askee/client'
-import { errorCode } from '@askee/core'
 import { Argument, Command } from 'commander'
 import { formatCount } from '../../terminal/count.ts'
 import { makeCommandsPasteable, printHint } from '../../terminal/hints.ts'
@@ -161,16 +160,9 @@ function createPersonalityRestoreCommand(): Command {
     .action(async (options: RecoverySecretOptions & { widenRules?: boolean }) => {
       const client = createClient(options)
       const secret = await readRecoverySecret(options)
-      // Agents up to 0.5.0 refuse `widenRules`.
-      const mayAsk =
-        isInteractive() && !options.json && (await client.personality()).fragments.lasting !== undefined
+      const mayAsk = isInteractive() && !options.json
       const widenRules = options.widenRules ?? (mayAsk ? false : undefined)
-      const found = await client.restoreComputer({ ...secret, widenRules }).catch(async (error: unknown) => {
-        // Agents up to 0.4.0 take only shares.
-        if (errorCode(error) !== 'control/not-found' || !('shares' in secret)) throw error
-        await client.restorePersonality(secret.shares)
-        return { fragment: null, widerRules: null, warnings: undefined }
-      })
+      const found = await client.restoreComputer({ ...secret, widenRules })
       const view = await client.personality()
       const outcome = found.fragment
         ? 'Restored. This computer now has your personality, and what was saved with it.'

@@ -6,7 +6,7 @@ import type {
   TrustSummaryView,
   TrustZoneView,
 } from '@askee/client'
-import { errorCode, shellQuote } from '@askee/core'
+import { shellQuote } from '@askee/core'
 import { explainZoneChange, findByCode } from '@askee/dashboard/english'
 import type { RankReason } from '@askee/routing'
 import type { ExecutorPolicy } from '@askee/sandbox'
@@ -62,11 +62,8 @@ function listCommand(): Command {
     .action(async (options: ClientOptions & { all?: boolean }) => {
       const client = createClient(options)
       if (options.json !== true && options.all !== true) {
-        const summary = await client.trustSummary(MAX_LISTED).catch((error: unknown) => {
-          // An older agent lacks the route.
-          if (errorCode(error) !== 'control/not-found') throw error
-        })
-        if (summary && countNodes(summary) > MAX_LISTED)
+        const summary = await client.trustSummary(MAX_LISTED)
+        if (countNodes(summary) > MAX_LISTED)
           return printToStdout(makeCommandsPasteable(formatTrustSummary(summary)))
       }
       const nodes = await client.trust()

@@ -16,8 +16,7 @@ export async function waitForAdmission(
 ): Promise<ParticipationView['projects'][number] | undefined> {
   const deadline = systemClock.monotonic() + ANSWER_TIMEOUT
   for (; systemClock.monotonic() < deadline; await systemTimers.sleep(POLL_PERIOD)) {
-    // An agent of version 0.2.0 has no such route.
-    const { projects = [], asking = [] } = (await client.participation().catch(() => undefined)) ?? {}
+    const { projects, asking } = await client.participation()
     const answer = projects.find((one) => one.requester === requester)
     if (answer !== undefined || !(isRestricted || asking.includes(requester))) return answer
   }

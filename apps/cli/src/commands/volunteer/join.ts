@@ -17,7 +17,6 @@ import {
 import { type AgreementOptions, createStayAwakeOption, offerToStayAwake } from '../consent/stay-awake.ts'
 import { isFileArgument, printCopyWarnings, readCopiedBytes } from '../copied.ts'
 import { waitForAdmission } from './join-admission.ts'
-import { explainOldAgent } from './pair.ts'
 import { formatReason } from './reasons.ts'
 
 interface JoinOptions extends ClientOptions, ConsentTermOptions, AgreementOptions {
@@ -71,7 +70,7 @@ async function join(words: string[], options: JoinOptions): Promise<void> {
   const { status: admission, standing } = answer ?? {}
   printResult(options, { consent: id, until: expires, admission, standing }, makeCommandsPasteable(agreed))
   if (blocked !== undefined) return printNote(blocked)
-  const status = standing?.status ?? admission
+  const status = standing?.status
   if (status === undefined && isRestricted) printNote(NO_ANSWER)
   if (status === undefined || status === 'admitted') return
   const end = standing?.until ? `The exclusion ends at ${formatLocalTime(standing.until)}.` : ''
@@ -86,7 +85,7 @@ async function openPairingCode(client: ControlClient, text: string, chosenName: 
   printCopyWarnings(codes.flatMap(({ warning }) => warning ?? []))
   // The agent refuses more than one.
   const code = codes.slice(0, 2).map(formatPairingCode).join(', ')
-  const { link } = await client.redeemPairingCode({ code }).catch(explainOldAgent)
+  const { link } = await client.redeemPairingCode({ code })
   const name = chosenName || (await client.pairing()).name
   return {
     code,

@@ -119,8 +119,7 @@ async function withdrawLastingFragment(client: ControlClient): Promise<void> {
   try {
     await client.withdrawLastingFragment()
   } catch (error) {
-    // Older agents have no such fragment.
-    if (errorCode(error) !== 'control/not-found') printNote(errorText(error))
+    printNote(errorText(error))
   }
 }
 
@@ -129,8 +128,7 @@ async function dismissStandby(client: ControlClient): Promise<void> {
   try {
     await client.dismissStandby()
   } catch (error) {
-    // Older agents have no standby route.
-    if (['recovery/no-standby', 'control/not-found'].includes(errorCode(error) ?? '')) return
+    if (errorCode(error) === 'recovery/no-standby') return
     printNote(
       `Stop the standby of this computer, or it will bring the agent back. It could not be notified: ${errorText(error)}`,
     )

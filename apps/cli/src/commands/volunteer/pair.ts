@@ -1,7 +1,6 @@
 import { type ControlClient, describeAdmission, type PairingOfferView } from '@askee/client'
-import { AskeeError, errorCode, systemTimers } from '@askee/core'
+import { AskeeError, systemTimers } from '@askee/core'
 import { type Command, Option } from 'commander'
-import { usageError } from '../../exit.ts'
 import { makeCommandsPasteable, printHint, withNpxPrefix } from '../../terminal/hints.ts'
 import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { confirm, isInteractive } from '../../terminal/prompt.ts'
@@ -30,7 +29,7 @@ export function createPairCommand(): Command {
 
 async function pair(options: PairOptions): Promise<void> {
   const client = createClient(options)
-  const offer = await client.startPairing({ name: options.name }).catch(explainOldAgent)
+  const offer = await client.startPairing({ name: options.name })
   if (options.json === true) return printJson(offer)
   if ((await readAdmissionMode(client)) === 'anyone')
     printNote(makeCommandsPasteable(`warning: ${describeAdmission('anyone')}`))
@@ -44,11 +43,6 @@ async function pair(options: PairOptions): Promise<void> {
   printHint(
     '\nTo write a program of your own: askee new c my-task\nTo see or remove your computers: askee volunteers',
   )
-}
-
-export function explainOldAgent(error: unknown): never {
-  if (errorCode(error) !== 'control/not-found') throw error
-  throw usageError('the running agent is too old for pairing codes. End it, and try again: askee stop')
 }
 
 function printOffer({ code, longCodes, name }: PairingOfferView): void {

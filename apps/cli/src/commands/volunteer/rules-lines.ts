@@ -29,7 +29,7 @@ export function formatRules({
   origin,
   contradictions,
   lastWeek,
-  unmeasured = [],
+  unmeasured,
 }: RulesView): string[] {
   const { allowed, recorded } = lastWeek
   const would = `these rules would have allowed ${hours(allowed)} of work`

@@ -8,8 +8,6 @@ result its value or exception, its output, its warnings and its files.
 The answers come from untrusted volunteers, so the type of each field is checked before it is used.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 from collections.abc import Callable, Mapping, Sequence
@@ -127,7 +125,7 @@ def _batch_failure(exception: ExceptionDescription, index: int) -> Answer:
 def _parse_answer(fields: object, index: int) -> Answer:
     """Names the fields of an answer and checks their types, except for the outcome's."""
     named = dict(zip(Answer._fields, codec.expect(fields, tuple)))
-    # The answers of earlier releases lack these.
+    # The answers in stored jobs and records may lack these.
     named.setdefault("report", None)
     named.setdefault("draws", 0)
     named.setdefault("call_index", index)

@@ -2,14 +2,11 @@
 The JSON that the client reads from the agent and from the `askee` command.
 
 Only the fields that the client uses are listed. packages/client/src/api defines the agent's responses, and
-apps/cli/src/commands/programs/runtime.ts the description of a runtime. Python 3.9 has no `NotRequired`, so
-a type with optional fields inherits its required ones from a private base.
+apps/cli/src/commands/programs/runtime.ts the description of a runtime.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import Any, Literal, TypedDict, Union
+from typing import Any, Literal, NotRequired, TypedDict, Union
 
 #: `program`: outputs are in the encoding of @askee/wasi. `task`: they are plain bytes.
 OutputFormat = Literal["program", "task"]
@@ -29,7 +26,6 @@ class Status(TypedDict, total=False):
     """The response to `GET /v1/status`."""
 
     node: str
-    features: list[str]
     peers: list[object]
 
 
@@ -47,22 +43,19 @@ class Plan(TypedDict):
     inlineTotalBytes: int
 
 
-class _SubmissionRequired(TypedDict):
+class Submission(TypedDict):
+    """The response to `POST /v1/runs`."""
+
     #: The id of the new campaign.
     id: str
     kind: OutputFormat
     warnings: list[str]
     #: What to show for each trap and each cause of a failure.
     advice: dict[str, str]
-
-
-class Submission(_SubmissionRequired, total=False):
-    """The response to `POST /v1/runs`."""
-
     #: Remarks for the user, such as who can read the data.
-    notes: list[Phrase]
-    #: `Submitter` adds the key of its request, if the agent supports such keys.
-    idempotencyKey: str
+    notes: NotRequired[list[Phrase]]
+    #: `Submitter` adds the key of its request.
+    idempotencyKey: NotRequired[str]
 
 
 class JobLabels(TypedDict, total=False):
@@ -84,31 +77,25 @@ class JobLabels(TypedDict, total=False):
     unsentPaths: list[str]
 
 
-class _CampaignRequired(TypedDict):
+class _Campaign(TypedDict):
     id: str
     purpose: str
     state: CampaignState
-
-
-class _Campaign(_CampaignRequired, total=False):
-    job: JobLabels
-    held: bool
+    job: NotRequired[JobLabels]
+    held: NotRequired[bool]
     #: Blocks of its program or data that were damaged on the agent's disk.
-    lostBlocks: list[str]
+    lostBlocks: NotRequired[list[str]]
 
 
-class _CampaignSummaryRequired(_Campaign):
+class CampaignSummary(_Campaign):
+    """An element of the response to `GET /v1/campaigns`, which lists the newest campaign first."""
+
     #: The number of all tasks, of those with a result, and of those that have ended without one.
     tasks: int
     accepted: int
     undecided: int
-
-
-class CampaignSummary(_CampaignSummaryRequired, total=False):
-    """An element of the response to `GET /v1/campaigns`, which lists the newest campaign first."""
-
-    idempotencyKey: str
-    #: The number of tasks with each outcome. Older agents omit it.
+    idempotencyKey: NotRequired[str]
+    #: The number of tasks with each outcome.
     outcomes: dict[str, int]
 
 
@@ -117,18 +104,17 @@ class TaskResult(TypedDict):
     trap: str | None
 
 
-class _TaskOverviewRequired(TypedDict):
+class TaskOverview(TypedDict):
     index: int
     state: Literal["pending", "running", "accepted", "undecidable"]
     result: TaskResult | None
-
-
-class TaskOverview(_TaskOverviewRequired, total=False):
     #: Why volunteers could not compute the task.
-    failure: dict[str, object]
+    failure: NotRequired[dict[str, object]]
 
 
-class _ConfidenceRequired(TypedDict):
+class Confidence(TypedDict):
+    """How thoroughly a campaign's results were verified."""
+
     #: The number of accepted tasks, which the other numbers count too.
     results: int
     audited: int
@@ -142,25 +128,17 @@ class _ConfidenceRequired(TypedDict):
     refereed: int
     refereeBudget: int
     summary: str
-
-
-class Confidence(_ConfidenceRequired, total=False):
-    """How thoroughly a campaign's results were verified."""
-
     #: How many results rest on one of the researcher's own machines alone.
-    own: int
-    faultyHosts: list[str]
+    own: NotRequired[int]
+    faultyHosts: NotRequired[list[str]]
 
 
-class _CampaignOverviewRequired(_Campaign):
-    tasks: list[TaskOverview]
-
-
-class CampaignOverview(_CampaignOverviewRequired, total=False):
+class CampaignOverview(_Campaign):
     """The response to `GET /v1/campaigns/ID/overview`."""
 
+    tasks: list[TaskOverview]
     #: A campaign without a referee has none.
-    confidence: Confidence
+    confidence: NotRequired[Confidence]
 
 
 class Sampling(TypedDict):
@@ -183,27 +161,22 @@ class OmittablePackages(TypedDict):
     codeFile: str
     #: The exit code of a task that has imported an omitted package.
     exitCode: int
-    #: Whether a local run accepts the options that omit packages. Commands up to 0.6.0 lack this field.
-    appliesLocally: bool
 
 
 #: What the runtime cannot do. Only `Limits` reads this table.
 LimitsTable = Mapping[str, Any]
 
 
-class _RuntimeDescriptionRequired(TypedDict):
+class RuntimeDescription(TypedDict):
+    """What `askee runtime --json` prints. `Runtime` explains the fields."""
+
     args: list[str]
     env: dict[str, str]
     modules: list[str] | None
     packages: dict[str, str]
-
-
-class RuntimeDescription(_RuntimeDescriptionRequired, total=False):
-    """What `askee runtime --json` prints. `Runtime` explains the fields."""
-
-    snapshots: str
+    snapshots: NotRequired[str]
     sampling: Sampling
-    omittable: OmittablePackages
+    omittable: NotRequired[OmittablePackages]
     limits: LimitsTable
     build: str
 
@@ -222,18 +195,15 @@ class RecordedOutput(TypedDict):
     fuel: str
 
 
-class _RecordedTaskRequired(TypedDict):
+class RecordedTask(TypedDict):
     name: str
     result: RecordedOutput | None
     #: Why it has no result.
     reason: str | None
     format: OutputFormat
     okExit: list[int]
-
-
-class RecordedTask(_RecordedTaskRequired, total=False):
     #: The plain form of a function's calls: `position`, and either `item` or `args` and `kwargs`.
-    calls: list[dict[str, Any]]
+    calls: NotRequired[list[dict[str, Any]]]
 
 
 class RecordFacts(TypedDict):

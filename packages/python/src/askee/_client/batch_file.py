@@ -5,8 +5,6 @@ On Windows, `askee` may be a batch file. Windows runs those with cmd.exe, for wh
 escape arguments. The text after the `&` in a file's name would run as a command.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Sequence

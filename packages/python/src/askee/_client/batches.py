@@ -6,8 +6,6 @@ them, and splits the batches that turn out too large. The shipment keeps large v
 becomes a file in `shipment.values`, to which a pickle refers by name.
 """
 
-from __future__ import annotations
-
 import collections
 import math
 from collections.abc import Callable, Sequence

@@ -10,8 +10,6 @@ A group is all calls of a `map`, or those that an executor has gathered. `Calls`
 5. `history` remembers what the group has cost, to size the function's later batches.
 """
 
-from __future__ import annotations
-
 import collections
 import contextlib
 import math
@@ -81,7 +79,7 @@ class Calls:
             return
 
         prepared, batches = prepare(items, job, submitter, runtime, files, self._shipment)
-        if submitter is not None and job.continuation.applies(submitter):
+        if submitter is not None and job.continuation.applies():
             self._resumed.join(submitter, identify_group(items, prepared.tasks), self._campaigns)
         self._rounds.start(prepared, self._resumed.group)
         self._send_first_round(batches)
@@ -432,9 +430,7 @@ def _wait_for_task(current: _Round, campaign: Campaign) -> Result | None:
                     )
                     return
 
-    # Early releases of Python 3.12 start no thread once the script has ended.
-    with contextlib.suppress(RuntimeError):
-        threading.Thread(target=cancel_if_overdue, daemon=True).start()
+    threading.Thread(target=cancel_if_overdue, daemon=True).start()
     try:
         return campaign.next_update()
     finally:

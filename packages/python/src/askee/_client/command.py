@@ -4,12 +4,11 @@ Finds and runs the `askee` command, a Node.js program that is installed separate
 The client leaves some of its work to that command, such as providing the runtime and the local sandbox.
 """
 
-from __future__ import annotations
-
 import contextlib
 import importlib.metadata
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -51,6 +50,8 @@ def run_askee(
             messages = _read_and_echo_messages(process, echoes_all=relays)
             process.wait()
         stdout.seek(0)
+        if process.returncode != 0 and re.search("^error: unknown (command|option) ", messages, re.MULTILINE):
+            raise older_command()
         return subprocess.CompletedProcess(command, process.returncode, stdout.read(), messages)
 
 
@@ -60,8 +61,7 @@ def _environment() -> dict[str, str]:
         "NO_COLOR": "1",
         # The command downloads the runtime with pip. This makes it use this environment's pip and settings.
         "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", ""))),
-        # Any value requests messages in the form that `_spell_options` reads. The value "1" is taken: it
-        # tells the command that this package is 0.5.0 or older, and needs the earlier runtime.
+        # Requests messages in the form that `_spell_options` reads. A command of 0.7.0 needs this value.
         "ASKEE_PHRASES": "2",
     }
     # Notebooks set it, and Node then warns about NO_COLOR.
@@ -96,18 +96,18 @@ def _spell_options(line: str) -> str:
         return line
     try:
         return f"{before}{with_keywords(json.loads(phrase))}\n"
-    except (ValueError, TypeError, KeyError):
+    except ValueError, TypeError, KeyError:
         return line
+
+
+def older_command() -> AskeeError:
+    return AskeeError("askee/command", "the askee command is older than 0.7.0: update Askee")
 
 
 def checked_output(ended: subprocess.CompletedProcess[str]) -> str:
     """Returns the standard output of a command that has succeeded, and otherwise raises its error."""
     if ended.returncode == 0:
         return ended.stdout
-    if "unknown command" in ended.stderr:
-        # The first word may be Node.
-        program = next((word for word in ended.args[:2] if word.endswith("askee.js")), ended.args[0])
-        raise AskeeError("askee/command", f"{program} is too old to run Python functions: update Askee")
     raise AskeeError("askee/runtime", ended.stderr.strip()[-2000:] or ended.stdout.strip()[-2000:])
 
 

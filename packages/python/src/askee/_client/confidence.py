@@ -9,8 +9,6 @@ has used, and then added up.
 The summary has the wording that packages/client/src/confidence.ts gives to that of a single campaign.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Lists what a function's job would send. It prepares the job as `Calls` does, but needs no agent."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from .._shipping.files import size_of, user_files

@@ -5,8 +5,6 @@ Implements `askee.Executor`, the interface of `concurrent.futures`.
 `Calls`, and completes their futures. Calls that arrive later get a thread of their own.
 """
 
-from __future__ import annotations
-
 import concurrent.futures
 import logging
 import sys

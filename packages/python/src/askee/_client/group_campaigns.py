@@ -1,7 +1,5 @@
 """Lists the campaigns of one group of calls, whether this run of the script sent them or an earlier run."""
 
-from __future__ import annotations
-
 from .._campaign import Campaign
 
 

@@ -23,8 +23,6 @@ Each round gives one point on the line, so two rounds with different batch sizes
 The scale of a value is the largest number or length in it: 500 for `[3, -500]`, and 4 for `"text"`.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 import numbers

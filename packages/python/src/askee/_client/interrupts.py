@@ -8,8 +8,6 @@ exit. If Ctrl-C has ended the script, the campaigns of Python functions are canc
 Messages to the researcher call a campaign a "job", as the `askee jobs` command does.
 """
 
-from __future__ import annotations
-
 import atexit
 import contextlib
 import logging

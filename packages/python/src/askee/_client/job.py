@@ -4,8 +4,6 @@ The state that the groups of calls of one `map` or `Executor` share, such as the
 `Job` also has the checks of results whose warnings depend on the job's other results.
 """
 
-from __future__ import annotations
-
 import logging
 import threading
 from collections.abc import Iterable

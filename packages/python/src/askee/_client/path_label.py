@@ -6,8 +6,6 @@ job's campaigns. If it ended too early for that, a later reader can only list th
 `askee results` does the same, in apps/cli/src/commands/jobs/job-warnings.ts.
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import warnings

@@ -8,8 +8,6 @@ may also descend, as in `5-3`.
 packages/jobs/src/python/positions.ts reads these names too.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Optional

@@ -5,8 +5,6 @@ Prepares a group of function calls for `Calls`, which sends them and follows the
 digests for resuming, and `start_sample` starts the comparison with a native run. Nothing is submitted here.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass

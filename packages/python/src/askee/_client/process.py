@@ -7,8 +7,6 @@ with what the operating system knows of that process, and the `explain_` functio
 packages/client/src/agent-process.ts defines the record, and gives the same explanations for the command.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import socket
@@ -54,7 +52,7 @@ def find_agent(data: Path) -> AgentProcess:
             return {}
         state = _current_state(record)
         return {**record, "state": state}
-    except (OSError, ValueError, KeyError, TypeError, IndexError):
+    except OSError, ValueError, KeyError, TypeError, IndexError:
         # The record is missing or malformed, or the process cannot be inspected.
         return {}
 

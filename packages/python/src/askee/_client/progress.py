@@ -1,7 +1,5 @@
 """A progress bar for terminals and notebooks. Without either, the `askee` logger reports progress."""
 
-from __future__ import annotations
-
 import html
 import logging
 import os

@@ -1,7 +1,5 @@
 """Logs what the agent knows about the whole project: warnings about its volunteers, alarms and expiries."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import time
@@ -71,7 +69,7 @@ def _new_messages(agent: Agent, state: _State) -> Iterator[str]:
 
 
 def _ask(agent: Agent, path: str, default: Any) -> Any:
-    # An older agent lacks the route.
+    # The job itself reports an agent that has stopped.
     with contextlib.suppress(AskeeError):
         return agent.ask("GET", path)
     return default

@@ -1,7 +1,5 @@
 """The methods with which `Campaign` and `Results` hold, release and prioritize their work."""
 
-from __future__ import annotations
-
 import abc
 
 

@@ -1,7 +1,5 @@
 """Implements `askee.record` and `askee.verify`, which run the subcommands of the same names."""
 
-from __future__ import annotations
-
 import json
 import logging
 import os
@@ -90,8 +88,7 @@ def record(
     options = _format({"control": socket, "output": output, "license": license, "max-input-mb": max_input_mb})
     options += [f"--author={author}" for author in listed("authors", authors)]
     printed = _run("record", [*options, "--dry-run", "--all"] if dry_run else options, name)
-    # A command or an agent of 0.6.0 lists nothing.
-    if not dry_run and printed.get("report"):
+    if not dry_run:
         _LOG.warning("The record %s publishes:\n%s", printed["path"], printed["report"])
     if printed.get("hasReplaced"):
         _LOG.warning("It has replaced an earlier record at that path.")
@@ -139,10 +136,6 @@ def _format(options: Mapping[str, object]) -> list[str]:
 
 def _run(subcommand: str, options: Sequence[str], argument: str) -> _Report:
     ended = run_askee([subcommand, "--json", *options, "--", argument], folder=None)
-    if "unknown command" in ended.stderr:
-        raise AskeeError("askee/command", f"{ended.args[0]} is too old for records: update Askee")
-    if "unknown option '--dry-run'" in ended.stderr:
-        raise AskeeError("askee/command", f"{ended.args[0]} is too old to list a record: update Askee")
     try:
         report: _Report = json.loads(ended.stdout)
     except ValueError:

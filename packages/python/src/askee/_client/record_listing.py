@@ -1,7 +1,5 @@
 """What a job's record publishes, as `askee.record(..., dry_run=True)` returns it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any

@@ -5,8 +5,6 @@ The `askee` command checks the record, and prints each task's output. They are d
 job, so nothing is unpickled and none of the record's code runs.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import logging
@@ -70,11 +68,9 @@ def _is_folder_without_header(path: str | os.PathLike[str]) -> bool:
 
 def _run_command(path: str) -> RecordedResults:
     ended = run_askee(["results", "--json", "--for-python", "--", path], folder=None)
-    if "unknown option" in ended.stderr:
-        raise AskeeError("askee/command", f"{ended.args[0]} is too old to read records: update Askee")
     try:
         printed = json.loads(ended.stdout, object_hook=_restore)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise AskeeError("askee/command", ended.stderr.strip()[-2000:]) from None
     if "error" in printed:
         problem: Problem = printed["error"]

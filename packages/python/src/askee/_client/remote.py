@@ -1,7 +1,5 @@
 """Selects the agent's socket. For an agent on another machine, the `askee` command forwards one over ssh."""
 
-from __future__ import annotations
-
 import atexit
 import io
 import json

@@ -10,8 +10,6 @@ allowed class is used. A key is looked up in `classes`, which has the researcher
 has sent, and then in `_LIBRARIES`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import sys

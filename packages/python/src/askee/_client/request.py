@@ -7,8 +7,6 @@ input through `content` or `upload`, and ends with `submit`. Each submission has
 the agent recognizes a repeated request, so that a retry creates no second campaign.
 """
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import copy
@@ -26,7 +24,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Union
 
-from .._agent import Agent
+from .._agent import Agent, assert_supported
 from .._errors import AskeeError, with_keywords
 from .._inputs import listed
 from .api import Phrase, Plan, Status, Submission
@@ -171,18 +169,10 @@ class Submitter:
         self.agent = Agent(select_socket(options.host, options.data, options.control))
         self._options = options.for_agent()
         status: Status = self.agent.ask("GET", "/v1/status?peers=0")
-        features = status.get("features", ())
+        assert_supported(status)
         self.node = status.get("node")
-        if options.admit is not None and "admission" not in features:
-            raise _older_agent("the agent is too old for admit=")
         self.plan: Plan = self._post("/v1/runs/plan", self._options)
         self._planned_at = time.monotonic()
-        self._is_idempotent = "idempotency" in features
-        self._has_jobs = "jobs" in features
-        #: Whether the agent has what a later run of the script needs to continue the job.
-        self.can_continue = self._is_idempotent and self._has_jobs
-        if options.idempotency_key is not None and not self._is_idempotent:
-            raise _older_agent("the agent is too old for idempotency_key=")
         #: The idempotency key of each submission is derived from this one.
         self._base_key = secrets.token_hex() if options.idempotency_key is None else options.idempotency_key
         #: The key of an earlier submission, if this submitter only repeats that one.
@@ -237,7 +227,7 @@ class Submitter:
         **fields: object,
     ) -> Submission:
         """
-        Submits a campaign once, even if the response is lost. An older agent gets only one attempt.
+        Submits a campaign once, even if the response is lost.
 
         :param work: a JSON value from which the idempotency key is derived. It must be the same in each run
             of the script. By default, `fields` is used
@@ -249,18 +239,12 @@ class Submitter:
         # Any further content belongs to the next submission.
         self._inline_bytes = 0
         self._uploaded.clear()
-        body = {"options": self._options, **fields}
-        if self._has_jobs:
-            body.update(self._job_fields(job, names))
-        submitted: Submission
-        if self._is_idempotent:
-            key = self._idempotency_key(work or fields)
-            if record is not None:
-                record(key)
-            submitted = self._submit_across_restarts({**body, "idempotencyKey": key})
-            submitted["idempotencyKey"] = key
-        else:
-            submitted = self._post("/v1/runs", body)
+        body = {"options": self._options, **fields, **self._job_fields(job, names)}
+        key = self._idempotency_key(work or fields)
+        if record is not None:
+            record(key)
+        submitted = self._submit_across_restarts({**body, "idempotencyKey": key})
+        submitted["idempotencyKey"] = key
         _log_notes(submitted.get("notes", ()))
         return submitted
 
@@ -311,8 +295,6 @@ class Submitter:
         try:
             return self.agent.ask("POST", path, body)
         except AskeeError as error:
-            if error.code == "control/not-found":
-                raise _older_agent("the agent is older than this package") from None
             raise AskeeError(_documented_code(error.code), str(error)) from None
 
 
@@ -330,10 +312,6 @@ def _without_none(options: Mapping[str, object]) -> dict[str, object]:
 def _in_camel_case(options: Mapping[str, object]) -> dict[str, object]:
     """Turns a name such as `memory_mb` into `memoryMb`."""
     return {re.sub("_(.)", lambda match: match[1].upper(), name): value for name, value in options.items()}
-
-
-def _older_agent(problem: str) -> AskeeError:
-    return AskeeError("askee/older-agent", f"{problem}: update Askee, and restart the agent")
 
 
 def _log_notes(notes: Sequence[Phrase]) -> None:

@@ -1,7 +1,5 @@
 """The iterator that `map` returns for a function. It puts the results of `Calls` in the items' order."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 

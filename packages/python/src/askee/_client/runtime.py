@@ -8,16 +8,14 @@ temporary folder, to which `staged` adds Askee's own code for the sandbox.
 `compare_values` asks the same command for its verdict on two results.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os
 import sys
 import tempfile
 import threading
-from collections.abc import Container, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
 
@@ -25,7 +23,7 @@ from .._guest import startup
 from .._guest.stand_ins import ADDED_MODULES
 from .._shipping.files import Files, lay_out, state_of
 from .api import LimitsTable, OmittablePackages, RuntimeDescription, Sampling, StoredProgram
-from .command import checked_output, run_askee
+from .command import checked_output, older_command, run_askee
 from .uploads import read_record, record_path, write_record
 
 #: The folder of a task with the code that is sent. Python imports from the folder of its script.
@@ -69,13 +67,13 @@ class Runtime:
     packages: Mapping[str, str]
     #: The folder that caches snapshots of its memory after imports; None if it cannot start from one.
     snapshots: str | None = None
-    #: The rules for which calls are compared with a native run; None if the command is too old to compare.
-    sampling: Sampling | None = None
+    #: The rules for which calls are compared with a native run. By default, none is.
+    sampling: Sampling = field(default_factory=lambda: Sampling(positions=[], groupFactor=2))
     #: The packages that `store` can leave out of its library; None if it cannot leave out any.
     omittable: OmittablePackages | None = None
     #: What it cannot do, for warnings about the researcher's code.
     limits: LimitsTable | None = None
-    #: Identifies the command's code that prepares uploads; None if the command is too old to report it.
+    #: Identifies the command's code that prepares uploads.
     build: str | None = None
 
     def has(self, module: str) -> bool:
@@ -83,7 +81,7 @@ class Runtime:
         if self.modules is None or module in self.modules:
             return True
         # Private modules of the standard library, such as `_struct`, may be built in without being listed.
-        return module.startswith("_") and module in _standard_modules()
+        return module.startswith("_") and module in sys.stdlib_module_names
 
     def store(
         self, control: Path, memory_mb: int, files: Files, refresh: bool = False, options: Sequence[str] = ()
@@ -163,6 +161,8 @@ def _load_runtime(path: str | None) -> Runtime:
     options = [] if path is None else ["--runtime", path]
     ended = run_askee(["runtime", "--json", *options], folder=None, relays=True)
     description: RuntimeDescription = json.loads(checked_output(ended))
+    if "build" not in description:
+        raise older_command()
     modules = description["modules"]
     return Runtime(
         options=options,
@@ -171,10 +171,10 @@ def _load_runtime(path: str | None) -> Runtime:
         modules=None if modules is None else frozenset([*modules, *ADDED_MODULES]),
         packages=description["packages"],
         snapshots=description.get("snapshots"),
-        sampling=description.get("sampling"),
+        sampling=description["sampling"],
         omittable=description.get("omittable"),
-        limits=description.get("limits"),
-        build=description.get("build"),
+        limits=description["limits"],
+        build=description["build"],
     )
 
 
@@ -210,8 +210,3 @@ def staged(files: Files, may_link: bool = True) -> Iterator[tuple[Path, list[str
 def _read_folder(folder: Path) -> dict[str, bytes]:
     files = [path for path in folder.rglob("*") if path.is_file()]
     return {file.relative_to(folder).as_posix(): file.read_bytes() for file in files}
-
-
-def _standard_modules() -> Container[str]:
-    # Python 3.9 has no list of its standard library.
-    return getattr(sys, "stdlib_module_names", None) or {*sys.builtin_module_names, *sys.modules}

@@ -7,8 +7,6 @@ memory that this has changed. The result is cached on disk, and is sent as one m
 docs/internals/execution.md describes the file format.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import logging

@@ -6,8 +6,6 @@ A task's name says where its results belong: it states the positions of its item
 of `askee run` have other names, and one result each.
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os
@@ -234,10 +232,7 @@ def _read_tasks(agent: Agent, summary: CampaignSummary) -> tuple[Campaign, list[
 
 def _fetch_task_names(agent: Agent, campaign: CampaignSummary) -> dict[int, str]:
     """Returns the names by the tasks' indexes. It leaves out the tasks that the job no longer uses."""
-    names: list[str | None] | None = None
-    # An agent that counts no outcomes is too old to store names.
-    if "outcomes" in campaign:
-        names = agent.ask("GET", f"/v1/campaigns/{campaign['id']}/names").get("names")
+    names: list[str | None] | None = agent.ask("GET", f"/v1/campaigns/{campaign['id']}/names").get("names")
     if not names:
         # In a campaign without names, each task is named by its index.
         return {index: str(index) for index in range(campaign["tasks"])}

@@ -1,5 +1,6 @@
 """Implements `askee.read_table`, which reads a `results.csv` without its protective apostrophes."""
 
+# `inspect.signature` must work although pandas is not imported.
 from __future__ import annotations
 
 import os

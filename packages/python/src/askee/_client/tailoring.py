@@ -12,8 +12,6 @@ are two ways to choose them, both from a table that the `askee` command provides
 the same options, and repeats a task by itself if it needs more.
 """
 
-from __future__ import annotations
-
 import re
 import threading
 from collections.abc import Iterable

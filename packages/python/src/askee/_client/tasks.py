@@ -6,8 +6,6 @@ stored in the agent together with the runtime: the option `files`, the researche
 values, and perhaps a snapshot, which spares each task its imports. Any other large value goes with its task.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
@@ -177,8 +175,7 @@ class Tasks:
 
     def _local_options(self, omitted: list[str], files: Files) -> list[str]:
         """Returns the options with which a local run uses the same module as volunteers."""
-        table = self.runtime.omittable
-        if table is None or not table.get("appliesLocally"):
+        if self.runtime.omittable is None:
             return []
         return store_options(omitted, self.shipment.modules.imports, files)
 

@@ -5,8 +5,6 @@ A record has only digests and sizes. If the agent has dropped the data meanwhile
 and the client uploads again. A cache that is damaged or cannot be written costs only time.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import json
@@ -32,7 +30,7 @@ def record_path(folder: str, settings: object, files: Files) -> Path:
 def read_record(path: Path) -> StoredProgram | None:
     try:
         checksum, _, text = path.read_text("ascii").partition(" ")
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     if checksum != _digest(text):
         return None

@@ -236,7 +236,7 @@ class Report(NamedTuple):
 
 
 class Answer(NamedTuple):
-    """What one call did. The answers of earlier releases may end after `streams` or any later field."""
+    """What one call did. A stored answer may end after `streams` or any later field."""
 
     #: The return value, encoded by `codec`, or the exception that the function raised.
     outcome: bytes | ExceptionDescription
@@ -249,7 +249,7 @@ class Answer(NamedTuple):
     draws: int
     #: The index with which the call was sent. It names the folder of the files that the call created.
     call_index: int
-    #: None in the answers of releases up to 0.6.0, and for a call that never ran.
+    #: None for a call that never ran, and in a stored answer without it.
     report: Report | None = None
 
     @property

@@ -5,8 +5,6 @@ It tells which globals a function reads, so that they can be sent with it, and w
 compiled again yields the loaded function.
 """
 
-from __future__ import annotations
-
 import bisect
 import dis
 import functools
@@ -60,8 +58,7 @@ def _behavior(code: CodeType) -> object:
             # The padding shifts a jump's target, so the operand is that target's position in the list.
             operand = bisect.bisect_left(offsets, instruction.argval)
         elif instruction.opcode in dis.hasconst:
-            # `argval` would not do: in Python 3.11, `dis` leaves it unknown for a call's keyword names.
-            operand = _comparable(code.co_consts[instruction.arg or 0])
+            operand = _comparable(instruction.argval)
         else:
             operand = instruction.argval
         # `np.sum(x)` may use `LOAD_METHOD` or `LOAD_ATTR`, depending on whether the same text imports `np`.

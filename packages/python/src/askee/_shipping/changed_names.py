@@ -5,8 +5,6 @@ Python keeps no earlier value of an attribute. Where the source text does not sh
 decide which values are sent, so that a job without such a change keeps the keys of its results.
 """
 
-from __future__ import annotations
-
 import ast
 from dataclasses import dataclass, field
 

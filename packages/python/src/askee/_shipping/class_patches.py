@@ -6,8 +6,6 @@ attributes. Each *patch* has a dotted path from the class, such as `Inner.scale`
 value that equals what the statement writes is no patch, so an unchanged class keeps the keys of its results.
 """
 
-from __future__ import annotations
-
 import ast
 import dataclasses
 import enum

@@ -5,8 +5,6 @@ Python keeps no text of a class, and a file or notebook may have had several sta
 *candidate*, and is compared with the class. Of those without a conflict, the closest one is sent.
 """
 
-from __future__ import annotations
-
 import ast
 import collections
 import os
@@ -192,7 +190,7 @@ def _is_in_place(candidate: _Candidate, kind: type, methods: list[FunctionType])
     codes = [method.__code__ for method in methods]
     if codes:
         return any(code.co_filename == candidate.filename and code.co_firstlineno in lines for code in codes)
-    # Python 3.13 added this attribute. Without it, any place counts.
+    # A class that no statement has made lacks this attribute. Any place then counts.
     return vars(kind).get("__firstlineno__", lines.start) in lines
 
 

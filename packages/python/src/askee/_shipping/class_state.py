@@ -5,8 +5,6 @@ After `Config.size = 4`, for example, the statement has an old value. So the pic
 and default arguments too, and the task assigns them to the new class.
 """
 
-from __future__ import annotations
-
 import enum
 import inspect
 from types import FunctionType

@@ -1,12 +1,10 @@
 """
 Guesses from source text whether code reads the clock, so that its results depend on when it ran.
 
-The guess matters when a job reuses results of releases up to 0.6.0. In later releases, each answer reports
-whether its call has read the date (`_guest.observation`). The guess goes by names alone, without resolving
-them, so any `now()` counts.
+Each answer reports whether its call has read the date (`_guest.observation`). The guess decides only if that
+report cannot tell, because compiled code has read a clock in a task with SciPy. It goes by names alone,
+without resolving them, so any `now()` counts.
 """
-
-from __future__ import annotations
 
 import ast
 

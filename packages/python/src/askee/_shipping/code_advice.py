@@ -8,8 +8,6 @@ Each `advise_on_` function yields sentences, which `Modules` issues as warnings.
 - `limits` is the table of what the volunteers' Python does differently or lacks.
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import time

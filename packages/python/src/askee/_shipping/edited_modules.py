@@ -6,8 +6,6 @@ researcher's session does. So each function and class of the loaded module is co
 The comparison of classes is inexact, so it is skipped if the file is known to be unedited.
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import functools

@@ -4,8 +4,6 @@ Decides how scikit-learn's objects are sent, because their pickles are valid onl
 If volunteers have another version, an unfitted estimator is sent as its parameters, for `_guest.estimators`.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from typing import Any
@@ -19,9 +17,6 @@ from .reduction import Reduction, reduce_to
 
 #: An estimator of scikit-learn, which has no type annotations.
 _Estimator = Any
-
-#: The oldest Python that can install the default runtime's scikit-learn.
-_MIN_PYTHON = (3, 11)
 
 
 def reduce_sklearn(value: object, modules: Modules, stated: frozenset[str]) -> Reduction | None:
@@ -72,12 +67,9 @@ def _release(version: str) -> list[int]:
 
 
 def _version_advice(own_version: str, task_version: str) -> str:
-    major, minor = _MIN_PYTHON
-    is_python_too_old = sys.version_info < _MIN_PYTHON
-    install = f"Install theirs in Python {major}.{minor} or later" if is_python_too_old else "Install theirs"
     return (
         f"volunteers have scikit-learn {task_version}, and you have {own_version}, so results may differ, "
-        f"and your objects may fail there. {install}: pip install scikit-learn=={task_version}"
+        f"and your objects may fail there. Install theirs: pip install scikit-learn=={task_version}"
     )
 
 

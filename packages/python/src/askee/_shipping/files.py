@@ -8,8 +8,6 @@ An *alias* is a further path at which a task finds a file of `files=`, so that c
 on this computer still works. `absolute_aliases` and `aliases_beside_modules` choose them.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import hashlib

@@ -9,8 +9,6 @@ with these steps:
 3. `resolve` looks up the present value of each variable.
 """
 
-from __future__ import annotations
-
 import ast
 import dis
 import functools
@@ -206,7 +204,7 @@ def _walk(source: str | bytes) -> Iterator[tuple[ast.AST, str | None]]:
     """Yields each node in source order, with the name of its function. Yields nothing for invalid text."""
     try:
         tree = ast.parse(source)
-    except (SyntaxError, ValueError, RecursionError, MemoryError, Warning):
+    except SyntaxError, ValueError, RecursionError, MemoryError, Warning:
         return
     # Generated code can be nested too deeply for recursion.
     pending: list[tuple[ast.AST, str | None]] = [(tree, None)]

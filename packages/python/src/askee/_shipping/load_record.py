@@ -5,8 +5,6 @@ There are two proofs. A file that is older than this process cannot have been ed
 an import hook records the content at each import or reload. Without a proof, the file may or may not differ.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import struct

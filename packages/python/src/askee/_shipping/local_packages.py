@@ -6,8 +6,6 @@ It also tells whether such a package needs a compiled extension, which no task c
 The *roots* of a top-level module are its file, or the folders of its package.
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import re

@@ -10,8 +10,6 @@ A definition's *written* text fits the *loaded* code only after these changes:
 Unless marimo is imported, names and definitions stay as they are.
 """
 
-from __future__ import annotations
-
 import ast
 import copy
 import re

@@ -6,8 +6,6 @@ A task runs that statement again, or imports the class, so these changes must be
 of a class with a statement also uses `own_methods`, `member_nodes` and `mangled`. `kind` is always the class.
 """
 
-from __future__ import annotations
-
 import ast
 import enum
 import functools

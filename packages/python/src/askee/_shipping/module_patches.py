@@ -6,8 +6,6 @@ Finds the changes to the researcher's modules that comparing their variables wit
 statement may have changed it, because a task's own import usually makes it better, as with a path or a lock.
 """
 
-from __future__ import annotations
-
 import contextlib
 import enum
 import functools

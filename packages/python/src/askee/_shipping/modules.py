@@ -14,8 +14,6 @@ The code that is read on the way is also checked for pitfalls, which become warn
 A *top* is a top-level module, and its *roots* are its file or the folders of its package.
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import functools

@@ -5,8 +5,6 @@ The statement of `Model` also makes `Model.Kind`, which could be sent with a sta
 Whichever of the two classes is pickled first supplies the copy.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from .._guest import rebuild, wire

@@ -8,8 +8,6 @@ Numba keeps much of this in private attributes, such as a list's item type, and 
 signatures. If a new version of Numba renames them, this module must follow.
 """
 
-from __future__ import annotations
-
 import sys
 from types import FunctionType
 

@@ -9,7 +9,6 @@ Pickling also records what else must be sent. To *require* a module is to make s
 If that is impossible, `askee/missing-module` is raised, and says what needs the module: "the function".
 """
 
-from __future__ import annotations
 import __future__
 
 import ast
@@ -32,7 +31,7 @@ from .._guest.state import CACHED_FUNCTION
 from .._guest.wire import Namespace
 from .bytecode import codes_in, global_names
 from .class_patches import PatchFinder, deleted_paths
-from .class_source import ClassSource, class_source, is_superseded, scope_of, visible_variables
+from .class_source import ClassSource, class_source, scope_of, visible_variables
 from .class_state import data_attributes, is_plain_named_tuple, method_defaults
 from .clock import CLOCKS
 from .estimators import reduce_sklearn
@@ -82,7 +81,7 @@ class Cargo(Protocol):
     def attach(self, file: pathlib.Path) -> tuple[str, str]:
         """Sends a file along, and returns its path in a task and its digest."""
 
-    def allow(self, kind: type, is_superseded: bool = False) -> str:
+    def allow(self, kind: type) -> str:
         """Lets answers hold instances of a class, and returns the key by which they name it."""
 
 
@@ -166,7 +165,7 @@ class CallPickler(pickle.Pickler):
         if is_class and is_row_class(definition):
             return reduce_row_class(definition)
         if is_class and definition in self._nested_classes:
-            key = self._shipment.allow(definition, is_superseded=True)
+            key = self._shipment.allow(definition)
             return self._nested_classes.reduce(definition, key)
         if is_class:
             return self._reduce_class(definition)
@@ -241,7 +240,7 @@ class CallPickler(pickle.Pickler):
         state = wire.ClassState(
             scope=task_scope,
             used_globals=method_globals,
-            key=self._shipment.allow(kind, is_superseded(kind, scope) or bool(copies)),
+            key=self._shipment.allow(kind),
             members={**members, **copies},
             defaults=defaults,
             deleted=deleted_paths(kind, source.statement),

@@ -4,8 +4,6 @@ Decides whether the value of a library's variable may be private, in which case 
 Volunteers can read what is sent, and the researcher has not asked to send such a variable.
 """
 
-from __future__ import annotations
-
 import functools
 import re
 import sys

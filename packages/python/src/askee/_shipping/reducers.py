@@ -1,7 +1,5 @@
 """Recognizes and serializes the values for which `pickler` needs neither source text nor its state."""
 
-from __future__ import annotations
-
 import collections
 import functools
 import sys

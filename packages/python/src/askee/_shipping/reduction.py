@@ -1,7 +1,5 @@
 """Names the tuples of pickle's `__reduce__` protocol, which say how to rebuild an object."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 #: A function that creates the object, its arguments, and up to four optional parts: see `reduce_to`.

@@ -1,7 +1,5 @@
 """Resolves the relative imports of code that is sent as text, such as that of `python -m study.sweep`."""
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import importlib.util

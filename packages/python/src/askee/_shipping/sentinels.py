@@ -5,8 +5,6 @@ Code compares them by identity. A task that imports the module must use the modu
 copy would be a different object.
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import functools

@@ -9,8 +9,6 @@ researcher's modules, and `names` has all names in the sent code, including attr
 The second half, from `functions_in` on, finds out what code uses, and serves the rest of this package too.
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import enum
@@ -230,7 +228,7 @@ def _read_module_text(source: bytes) -> _ModuleText:
 def _literal_value(expression: ast.expr) -> object:
     try:
         return ast.literal_eval(expression)
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return _NoLiteral.COMPUTED
 
 

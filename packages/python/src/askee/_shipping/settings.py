@@ -11,8 +11,6 @@ Selects the settings, library variables and warning filters of the researcher's 
 sandbox, `_guest.settings` applies the selection.
 """
 
-from __future__ import annotations
-
 import contextlib
 import enum
 import functools
@@ -104,9 +102,8 @@ class Settings:
 
     @staticmethod
     def read() -> Settings:
-        # From Python 3.14 on, the filters may belong to the current context, and `warnings.filters` then
-        # does not show them.
-        filters = warnings._get_filters() if hasattr(warnings, "_get_filters") else warnings.filters
+        # The filters may belong to the current context, and `warnings.filters` then does not show them.
+        filters = warnings._get_filters()  # type: ignore[attr-defined]
         return Settings(read_changes(), tuple(filters))
 
 

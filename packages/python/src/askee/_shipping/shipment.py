@@ -6,8 +6,6 @@ then the values that their code needs in the researcher's modules, then the sett
 is a `Parcel`. What the parcels share accumulates in the shipment, so it is complete only after the last one.
 """
 
-from __future__ import annotations
-
 import hashlib
 import io
 import pathlib
@@ -239,19 +237,12 @@ class Shipment:
             self.values[task_path] = file
         return self.item_files[file]
 
-    def allow(self, kind: type, is_superseded: bool = False) -> str:
-        """
-        Lets answers hold instances of a class, and returns the key by which they name it, such as `0:Point`.
-
-        :param is_superseded: whether Askee 0.6.0 could confuse the class with another: because the name
-            `Point` now stands for another class, or because it made two copies of a nested class. Its results
-            must not be reused, so the key is then `0 earlier:Point`, which gives the calls another digest
-        """
+    def allow(self, kind: type) -> str:
+        """Lets answers hold instances of a class, and returns its key in them, such as `0:Point`."""
         for key, allowed in self.classes.items():
             if allowed is kind:
                 return key
-        mark = " earlier" if is_superseded else ""
-        key = f"{len(self.classes)}{mark}:{kind.__name__}"
+        key = f"{len(self.classes)}:{kind.__name__}"
         self.classes[key] = kind
         return key
 

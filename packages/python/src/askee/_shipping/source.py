@@ -6,7 +6,6 @@ is compiled and compared with the loaded code. `function_source` does this searc
 (`compiles_to`, `is_outdated`) and the index of a text's definitions also serve to check classes and modules.
 """
 
-from __future__ import annotations
 import __future__
 
 import ast
@@ -183,8 +182,8 @@ def _annotations_flag(code: CodeType) -> int:
 
 
 def _class_around(code: CodeType) -> str | None:
-    """Returns the name of the innermost class that contains a function. Python records that since 3.11."""
-    parts = getattr(code, "co_qualname", "").split(".")
+    """Returns the name of the innermost class that contains a function."""
+    parts = code.co_qualname.split(".")
     # Walk outwards. In `Box.getter.<locals>.get`, `<locals>` follows each enclosing function.
     for name, following in reversed(list(zip(parts, parts[1:]))):
         if name == "<locals>" or following == "<locals>":
@@ -326,9 +325,7 @@ def _may_cover(node: FunctionNode, code: CodeType) -> bool:
 
 
 def _instruction_spans(code: CodeType) -> list[tuple[_Position, _Position]]:
-    """Returns where the text of each instruction starts and ends. Python records that since 3.11."""
-    if not hasattr(code, "co_positions"):
-        return []
+    """Returns where the text of each instruction starts and ends."""
     spans = []
     for line, end_line, column, end_column in code.co_positions():
         # Instructions that the compiler has added have no text.

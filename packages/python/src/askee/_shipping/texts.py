@@ -6,8 +6,6 @@ module remembers each version that it sees, and its callers test which one fits.
 object's `co_filename`: a path, or a name such as `<stdin>`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import linecache
 import os

@@ -4,8 +4,6 @@ Serializes the objects in annotations that pickle would copy or refer to by name
 `dataclasses` recognizes `KW_ONLY` by identity, and a task's main module has no `T` for a script's `TypeVar`.
 """
 
-from __future__ import annotations
-
 import ast
 import dataclasses
 import functools

@@ -6,8 +6,6 @@ It follows the *steps* that every run of the function reaches: its statements, a
 is looked up among the names that fail. `failing_calls.py` has the parts that the check of scripts shares.
 """
 
-from __future__ import annotations
-
 import ast
 import functools
 import inspect

@@ -1,7 +1,5 @@
 """Suggests why a result in the sandbox (`remote`) differs from that of the researcher's Python (`native`)."""
 
-from __future__ import annotations
-
 import datetime
 from typing import NamedTuple
 

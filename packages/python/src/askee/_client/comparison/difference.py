@@ -7,8 +7,6 @@ in which the first two are not identical, such as a number, a text or an array. 
 rules for those parts, such as the tolerances, and returns the verdict.
 """
 
-from __future__ import annotations
-
 import collections
 import contextlib
 import enum

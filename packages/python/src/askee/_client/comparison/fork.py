@@ -8,8 +8,6 @@ is, and it continues as `native_main`. Otherwise it is killed.
 Only Linux gets a copy. Windows has no `fork`, and the system libraries of macOS crash after it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import gc
 import json

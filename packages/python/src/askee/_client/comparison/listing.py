@@ -7,8 +7,6 @@ from a plain listing such as `os.listdir`, so there every entry counts.
 The patterns come from volunteers. They are only matched against names, and never decide what is visited.
 """
 
-from __future__ import annotations
-
 import collections
 import contextlib
 import fnmatch

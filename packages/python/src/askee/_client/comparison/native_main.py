@@ -15,8 +15,6 @@ It reports through the scratch folder, which `SCRATCH_VARIABLE` names, and which
 A new process gets a copy of the package without the rest of `_client`, so this file imports only `_guest`.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 import threading

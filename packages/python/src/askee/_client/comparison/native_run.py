@@ -10,8 +10,6 @@ the thread polls until the child ends or the time is up:
 - `reason`: why the child stopped early
 """
 
-from __future__ import annotations
-
 import atexit
 import contextlib
 import os
@@ -94,11 +92,7 @@ class NativeRun:
         #: Set by the thread once the child is gone, and no more answers can come.
         self._ended = threading.Event()
         atexit.register(self.stop)
-        try:
-            threading.Thread(target=self._run, name="askee-compare", daemon=True).start()
-        except RuntimeError:
-            # Early releases of Python 3.12 start no thread once the script has ended.
-            self._run()
+        threading.Thread(target=self._run, name="askee-compare", daemon=True).start()
 
     def answer(self, index: int) -> bytes | Outcome:
         """

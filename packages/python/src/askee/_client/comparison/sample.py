@@ -13,8 +13,6 @@ failure. In each step, `judge` returns a verdict on the outcomes that it is give
    processes. A difference then shows that the script has state which the task did not get.
 """
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import reprlib

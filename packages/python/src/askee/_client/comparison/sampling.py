@@ -11,14 +11,10 @@ A comparison costs time on this computer, so two independent schedules thin it o
 Of a sampled group, only a few calls are compared.
 """
 
-from __future__ import annotations
-
 import collections
-import logging
 from collections.abc import Sequence
 from typing import Any
 
-from ..._errors import AskeeError
 from ..api import Sampling
 from ..history import History, largest
 from ..request import Options
@@ -27,7 +23,6 @@ from ..request import Options
 #: than form a loop.
 _SAMPLED_JOBS = 3
 _MAX_REPORTED_REASONS = 3
-_TOO_OLD = "the askee command is too old for that: update Askee"
 
 
 class _GroupSchedule:
@@ -97,7 +92,7 @@ class Comparison:
         history: History,
         has_larger_values: bool,
         arguments: Sequence[Sequence[object]],
-        sampling: Sampling | None,
+        sampling: Sampling,
     ) -> list[int]:
         """
         Counts a group of calls, and returns the positions of those to compare.
@@ -105,16 +100,12 @@ class Comparison:
         :param history: what the function's earlier jobs have shown. This adds the job to `history.jobs`
         :param has_larger_values: whether the group has larger values than the function's earlier groups
         :param arguments: the arguments of each call
-        :param sampling: the rules of the `askee` command, or None if it is too old to have them
-        :raises AskeeError: if `compare="error"` demands a comparison, but the command is too old
+        :param sampling: the rules of the `askee` command
         """
         # `is_due` looks at the next group, so it is asked before this one is counted.
         is_due = self.is_due(function)
         self._groups.count(function)
         if not is_due:
-            return []
-        if sampling is None:
-            self._give_up_on_old_command()
             return []
         if self.seconds_left <= 0:
             self._obstacle = "compare_seconds= is used up"
@@ -142,17 +133,6 @@ class Comparison:
         else:
             summary = f"Not compared with your own Python: {self._why_none_compared()}."
         return {"compared": compared, "differing": differing, "summary": summary}
-
-    def _give_up_on_old_command(self) -> None:
-        """Warns and ends the job's sampling, or raises `AskeeError` with `compare="error"`."""
-        if self.options.compare == "error":
-            raise AskeeError(
-                "askee/older-agent", f"compare='error' cannot compare the results, because {_TOO_OLD}"
-            )
-        logging.getLogger("askee").warning(
-            "The results are not compared with your own Python, because %s", _TOO_OLD
-        )
-        self._obstacle = _TOO_OLD
 
     def _may_skip_job(self, history: History, factor: int) -> bool:
         """

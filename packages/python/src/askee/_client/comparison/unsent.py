@@ -10,8 +10,6 @@ The paths come from volunteers. They are only tested and listed, never opened, a
 volunteer may also invent one, so no warning advises adding a path to the job that looks private.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import os

@@ -24,8 +24,6 @@ A run that does not follow a job also reuses the finished items of the script's 
 Jobs that began with items of one another form a *series*, whose name selects the job of the last run.
 """
 
-from __future__ import annotations
-
 import atexit
 import collections
 import contextlib
@@ -89,8 +87,8 @@ class Continuation:
         self._key_set: set[str] = set()
         #: How many groups lack results, as after a cancellation.
         self._open_groups = 0
-        #: The agent of the last group that has followed a job, and whether its code seems to read the clock.
-        self._follower: tuple[Agent, bool] | None = None
+        #: The agent of the last group that has followed a job.
+        self._follower: Agent | None = None
         #: Whether the run has received a value that depends on the date, and one that does not.
         self._has_dated_value = False
         self._has_lasting_value = False
@@ -113,9 +111,9 @@ class Continuation:
         """Whether the run reads a job that may belong to a run with other items."""
         return self._job.is_following
 
-    def applies(self, submitter: Submitter) -> bool:
+    def applies(self) -> bool:
         """Whether the job can be continued at all. A user's own idempotency key rules that out."""
-        return submitter.can_continue and self._options.idempotency_key is None
+        return self._options.idempotency_key is None
 
     def join(self, submitter: Submitter, group: Group) -> None:
         """
@@ -143,7 +141,7 @@ class Continuation:
         if job.is_following:
             if self._follower is None:
                 atexit.register(self._conclude_at_exit)
-            self._follower = (agent, group.reads_clock)
+            self._follower = agent
 
     def submit(
         self, submitter: Submitter, group: Group, tasks: Sequence[Sequence[int]], send: _Send
@@ -178,10 +176,10 @@ class Continuation:
         is_cut_short = self._open_groups > 0 or sys.exc_info()[0] is not None
         if followed is None or not job.is_following or self._follower is None or is_cut_short:
             return
-        agent, reads_clock = self._follower
+        agent = self._follower
         job.leave(followed)
         # An earlier run may have ended at the same call, and left a job that fits.
-        search = JobSearch(agent, self._keys, self._keys, reads_clock, is_whole_job=True)
+        search = JobSearch(agent, self._keys, self._keys, is_whole_job=True)
         # The script has its values, so an agent that has stopped meanwhile must not make it fail.
         with contextlib.suppress(AskeeError):
             self._search(search)
@@ -251,7 +249,7 @@ class Continuation:
 
     def _find_earlier_job(self, agent: Agent, group: Group) -> None:
         """Continues the job that fits the group best, or says why one with some of its items does not fit."""
-        search = JobSearch(agent, group.keys, self._keys, group.reads_clock, self._is_whole_job)
+        search = JobSearch(agent, group.keys, self._keys, self._is_whole_job)
         obstacle = self._search(search)
         if obstacle is not None:
             notify(f"Starting a new job, because {obstacle.reason}")

@@ -6,8 +6,6 @@ results of the earlier campaigns. Then it sends the inputs again whose results i
 the results of all that this run has sent. (`calls.py` does this for a function.)
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace

@@ -8,8 +8,6 @@ A run may change a campaign only after it has *taken over* the campaign's job. U
 job, which may turn out to belong to a run with other items (see `continuation.py`).
 """
 
-from __future__ import annotations
-
 import contextlib
 import enum
 import threading
@@ -110,7 +108,7 @@ class EarlierCampaign:
 
 
 def is_dated(result: Result, code_reads_clock: bool) -> bool:
-    """Whether a result depends on the date. The source text decides only if the task has reported nothing."""
+    """Whether a result depends on the date. The source text decides only if the task's report cannot tell."""
     return code_reads_clock if result._read_date is None else result._read_date
 
 
@@ -237,11 +235,7 @@ class Reused:
             except Exception as error:
                 update.set_exception(error)
 
-        try:
-            threading.Thread(target=read, daemon=True).start()
-        except RuntimeError:
-            # Early releases of Python 3.12 start no thread once the script has ended.
-            read()
+        threading.Thread(target=read, daemon=True).start()
         wait([update, self._abandoned], return_when=FIRST_COMPLETED)
         return update.result() if update.done() else None
 

@@ -13,8 +13,6 @@ The job's *ledger*, a file in Askee's cache, has the key of every item that was 
 job's tasks, which the agent keeps, say which items the job still has, and at which positions.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 from urllib.parse import urlencode

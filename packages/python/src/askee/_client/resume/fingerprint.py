@@ -5,8 +5,6 @@ A digest stays the same from one run to the next, unless the work changes. Earli
 digests on disk, so any change to the bytes that they cover discards users' finished results.
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import functools

@@ -4,8 +4,6 @@ States the generation of Askee's code in the sandbox: docs/internals/execution.m
 A call's key covers that generation instead of the code's bytes, so that an update keeps finished results.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 #: Raise it if a change to the code in the sandbox can alter a finished result.

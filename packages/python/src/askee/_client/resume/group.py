@@ -1,7 +1,5 @@
 """The items that a run submits together, as the search for earlier results sees them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -6,8 +6,6 @@ changes are collected here, and `Layout.publish` sends them to the agent as the 
 `0-2,x3,9` (see `positions`). The agent can then return the job's results in order without the script.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable, Sequence
 from typing import NamedTuple
 

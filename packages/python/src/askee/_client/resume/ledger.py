@@ -12,7 +12,7 @@ a script starts a new job. Each line is `[kind, value]`, with one of these kinds
 - "reused": the keys of items that the job has begun to use from its copies.
 - "shortened": the job has only the first calls of a longer one.
 - "received": the script has received all results so far. The value says whether all of them depend on the
-  date. 0.6.0 wrote null.
+  date.
 
 `Ledger` reads and writes one such file. `Ledgers` searches their folder, and keeps two processes from
 continuing the same job. The folder has three kinds of files:
@@ -22,8 +22,6 @@ continuing the same job. The folder has three kinds of files:
 - `DIGEST.script` has the path of a script, so that a script that was moved can compute its earlier work.
 - `TOKEN.lock` is locked by the process with this random token, for as long as it lives (see `ProcessLock`).
 """
-
-from __future__ import annotations
 
 import collections
 import contextlib
@@ -106,7 +104,7 @@ class Ledger:
         #: Whether a script has received all results.
         self.is_received = False
         #: Whether all received results depend on the date; None if that was not recorded.
-        self.is_all_dated: bool | None = None
+        self.is_all_dated = False
         #: How many parts the job had when a run last ended with all results.
         self.received_parts = 0
         #: The keys of the copied parts whose results a run of their original job has received.
@@ -153,17 +151,15 @@ class Ledger:
                     self._end_run(len(parts))
                 elif kind == "received":
                     self.is_received = True
-                    self.is_all_dated = value
+                    self.is_all_dated = bool(value)
         self._end_run(len(parts))
         self.parts = list(parts.values())
         self.keys = keys
         return self
 
-    def has_only_stale_results(self, code_reads_clock: bool) -> bool:
+    def has_only_stale_results(self) -> bool:
         """Whether a run has received all results of the job, and each depends on the date."""
-        # Version 0.6.0 did not record `is_all_dated`.
-        is_all_dated = code_reads_clock if self.is_all_dated is None else self.is_all_dated
-        return self.is_received and is_all_dated
+        return self.is_received and self.is_all_dated
 
     def append(self, kind: LineKind, value: object = None) -> None:
         line = json.dumps([kind, value], separators=(",", ":"))

@@ -1,7 +1,5 @@
 """Logs how a run relates to the jobs of earlier runs."""
 
-from __future__ import annotations
-
 import itertools
 import logging
 from collections.abc import Collection

@@ -4,8 +4,6 @@ Builds the job of the present run: its id, its ledger, its layout, and its copie
 `continuation.py` decides which job that is, and explains the terms.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import time
@@ -211,6 +209,6 @@ class OwnJob:
 
 
 def _label(agent: Agent, campaign: str, labels: Mapping[str, object]) -> None:
-    # An older agent may refuse these labels. Without them, only the jobs' common name is ambiguous.
+    # Without these labels, only the jobs' common name is ambiguous.
     with contextlib.suppress(AskeeError):
         agent.ask("POST", f"/v1/campaigns/{campaign}/annotate", {"job": labels})

@@ -5,8 +5,6 @@ Each process picks a random *token*, and locks the file `TOKEN.lock` until it en
 releases the lock. On Windows, keeping the file open serves as the lock, since an open file cannot be deleted.
 """
 
-from __future__ import annotations
-
 import atexit
 import contextlib
 import os

@@ -6,8 +6,6 @@ cannot be used lands in `rejected`, for `Calls` to send again. (`continued_campa
 compiled program.)
 """
 
-from __future__ import annotations
-
 import collections
 from collections.abc import Mapping
 

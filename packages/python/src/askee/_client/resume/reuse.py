@@ -8,8 +8,6 @@ A job begins to use a task only if the run has all of that task's items. A task 
 whole, so an item that the user has removed would otherwise appear in the job's record.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Container, Iterable, Mapping
 from dataclasses import dataclass, field, replace
@@ -71,7 +69,7 @@ class ReusableItems:
         """Adds the jobs that have any of the group's items that are not on offer yet."""
         missing = {key for key in group.keys.values() if key not in self._offers}
         for ledger in itertools.islice(open_ledgers().find(work, missing, self._ledgers), MAX_OTHER_JOBS):
-            if ledger.has_only_stale_results(group.reads_clock):
+            if ledger.has_only_stale_results():
                 self._ledgers.add(ledger.name)
             elif not ledger.keys.isdisjoint(missing):
                 self.add_other_job(EarlierJob(agent, ledger))
@@ -125,9 +123,8 @@ class ReusableItems:
         except AskeeError as error:
             if error.code in RESTART_ERRORS:
                 raise
-            reason = "the agent is too old: update Askee" if error.code == "control/not-found" else error
             notify(
-                f"The results of job {earlier.job_id[:12]} cannot be reused, and are computed again: {reason}"
+                f"The results of job {earlier.job_id[:12]} cannot be reused, and are computed again: {error}"
             )
         else:
             copy = EarlierCampaign(

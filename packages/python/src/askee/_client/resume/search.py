@@ -5,8 +5,6 @@ The search tries this script's own jobs, and then those that the script may have
 claims the first job that fits. `continuation.py` explains the terms, and continues the claimed job.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
@@ -39,8 +37,6 @@ class JobSearch:
     group_keys: Mapping[int, str]
     #: The keys of the run's previous groups, by position. An executor has these after it has left a job.
     previous_keys: Mapping[int, str]
-    #: Whether the source text seems to read the clock.
-    reads_clock: bool
     #: Whether the group has all items, as in a `map`.
     is_whole_job: bool
     #: The search adds the jobs that have some of the items but do not fit, the best match first.
@@ -82,7 +78,7 @@ class JobSearch:
                 # The user has deleted the job.
                 ledger.path.unlink(missing_ok=True)
                 continue
-            if ledger.has_only_stale_results(self.reads_clock):
+            if ledger.has_only_stale_results():
                 reason = "the function reads the clock, and the script's last run has received its results"
                 return Obstacle(reason, job.series)
             fits = tick_off(job, self.group_keys, self.is_whole_job)

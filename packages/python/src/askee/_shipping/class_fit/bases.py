@@ -4,8 +4,6 @@ Compares the bases of a loaded class, `kind`, with those that a `class` statemen
 The statement does not run. Each written base is looked up in the present variables, or else compared by name.
 """
 
-from __future__ import annotations
-
 import ast
 import typing
 from collections.abc import Iterator

@@ -5,8 +5,6 @@ It collects the differences in bases, fields, methods, nested classes and other 
 as a decorator, has taken part in making the class, the differences prove little and are marked as unchecked.
 """
 
-from __future__ import annotations
-
 import abc
 import ast
 import collections

@@ -6,8 +6,6 @@ documented. The others are not: `_member_type_` is the type that converts each v
 `IntEnum`, and `__new_member__` is the `__new__` that has created the members.
 """
 
-from __future__ import annotations
-
 import ast
 import contextlib
 import enum

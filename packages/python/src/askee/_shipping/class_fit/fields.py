@@ -5,11 +5,9 @@ It compares the names and their order for named tuples, dataclasses and classes 
 defaults for the first two, and the options of `@dataclass(...)` and `field(...)`.
 """
 
-from __future__ import annotations
-
+import annotationlib
 import ast
 import dataclasses
-import sys
 from collections.abc import Iterator, Mapping
 from types import FunctionType
 
@@ -62,11 +60,7 @@ def _own_fields(kind: type) -> list[str] | None:
         return field_names(kind)
     if "__dataclass_fields__" not in vars(kind) and "__attrs_attrs__" not in vars(kind):
         return None
-    if sys.version_info >= (3, 14):
-        import annotationlib
-
-        return list(annotationlib.get_annotations(kind, format=annotationlib.Format.FORWARDREF))
-    return list(vars(kind).get("__annotations__", ()))
+    return list(annotationlib.get_annotations(kind, format=annotationlib.Format.FORWARDREF))
 
 
 def _compare_tuple_defaults(defaults: Mapping[str, object], statement: Statement) -> Iterator[Difference]:

@@ -4,8 +4,6 @@ Compares the methods of a loaded class, `kind`, with those that a `class` statem
 Each loaded method needs a `def` with its code and default arguments, and each `def` needs a loaded member.
 """
 
-from __future__ import annotations
-
 import ast
 import enum
 from collections.abc import Iterator

@@ -6,8 +6,6 @@ which is `list`. But the first `Table` still knows its base, so its text can bec
 Likewise, an enum still knows its values, so `LOW = limit` can become `LOW = 3`.
 """
 
-from __future__ import annotations
-
 import ast
 import enum
 from collections.abc import Collection, Iterator

@@ -4,8 +4,6 @@ Defines the input and the output of comparing a `class` statement with a loaded 
 `Statement` reads the body without running it. A `Difference` says what differs, and how much that matters.
 """
 
-from __future__ import annotations
-
 import ast
 import enum
 import functools

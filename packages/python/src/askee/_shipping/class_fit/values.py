@@ -4,8 +4,6 @@ Evaluates simple expressions without running any of the researcher's code, and c
 A *written* value comes from the text of a `class` statement, and a *loaded* one from the live class.
 """
 
-from __future__ import annotations
-
 import ast
 import builtins
 import contextlib
