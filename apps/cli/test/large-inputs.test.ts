@@ -89,7 +89,8 @@ describe('large input files', { timeout: 120_000 }, () => {
     agent.confidence = NO_AUDITS
     const listJob = async () => {
       const campaigns = await createControlClient(at('control.sock')).campaigns()
-      const parts = campaigns.map((one) => ({ ...one, accepted: 1, job: { ...one.job, id: 'job' } }))
+      const outcomes = { tasks: 1, succeeded: 1, failed: 0, outputs: 1 }
+      const parts = campaigns.map((one) => ({ ...one, outcomes, job: { ...one.job, id: 'job' } }))
       return formatCampaignTable(parts.reverse())
     }
     agent.onSubmit = () => void truncateSync(at('b'), MIB)
