@@ -61,6 +61,10 @@ long stops_unsigned_hash(void) { unsigned long a = 5381; for (int i = 0; i < for
 long stops_unsigned_collatz(void) { unsigned long a = 159487 * one, most = 0; for (; a > 1; a = a & 1 ? 3 * a + 1 : a / 2) if (a > most) most = a; return most / 10; }
 long stops_unsigned_shift(void) { unsigned long a = top; a ^= a << 13; return a % 1000; }
 long stops_unsigned_int64(void) { unsigned long a = large; return a / 10; }
+long stops_negative_to_double(void) { long a = -3 * one; unsigned b = 2; double product = a * b; return product; }
+long stops_negative_to_int64(void) { long a = -3 * one; unsigned b = 2; int64_t sum = a + b; return sum > 0; }
+long stops_size_difference(void) { int64_t gap = strlen("a") - size; return gap > 0; }
+long stops_size_product(void) { uint64_t bytes = size * 8; return bytes / 100; }
 
 // Portable generators and hashes.
 unsigned long seed_twister(unsigned long state) { state = 1812433253 * (state ^ (state >> 30)) + 1; state &= 0xffffffffUL; return state; }
@@ -82,6 +86,7 @@ void right(void) {
   r.bits = top;
   for (long i = 5; i < 9; i++) if (i * one < least) least = i;
   SHOW(narrow); SHOW(hash); SHOW(before); SHOW(gap); SHOW(least); SHOW(byte); SHOW(r.bits);
+  long inner = (long)(int32_t)large; int64_t rest = size - 5, mixed = -one + word; SHOW(inner); SHOW(rest); SHOW(mixed);
   SHOW((int)large); SHOW((long)(int)large); SHOW((long)(one + (int)large)); SHOW((long)(large / 10));
   SHOW(-one << 31); SHOW(bottom >> 31); SHOW(1L >> 31); SHOW(1 << 31); SHOW(top + (int64_t)top);
   a -= size; SHOW(a);

@@ -6,6 +6,8 @@ import type { Sources } from './sources.ts'
 
 const TRUNCATION = /^ {2}(%\S+) = trunc (i64|i128) (%\S+) to i32,/
 const STANDARD_NAMES = '(?:signed\\s+)?long(?:\\s+int)?|(?:std::)?(?:ssize_t|ptrdiff_t|streamsize)'
+/** In `(long)(int32_t)x`, the truncation belongs to the inner cast. */
+const NARROW_CAST = '\\((?:\\s*\\b(?:(?:un)?signed|int|short|char|u?int(?:8|16|32)_t)\\b)+\\s*\\)'
 /** A name or a member in an operand, or the bracket that opens a part of it. */
 const OPERAND_PART = /\s*(?:[([]|(?:\.|->|::)\s*\w+)/y
 
@@ -16,7 +18,7 @@ type Range = readonly [start: number, end: number]
 export function checkCasts(module: TextModule, sources: Sources, longNames: ReadonlySet<string>): void {
   const type = `(?:const\\s+)?(?:${[STANDARD_NAMES, ...longNames.values().map(RegExp.escape)].join('|')})`
   const pattern = new RegExp(
-    `\\(\\s*${type}\\s*\\)[\\s*&+~-]*\\w*|\\bstatic_cast\\s*<\\s*${type}\\s*>|(?<!\\w|unsigned\\s+)${type}(?=\\()`,
+    `\\(\\s*${type}\\s*\\)(?!\\s*${NARROW_CAST})[\\s*&+~-]*\\w*|\\bstatic_cast\\s*<\\s*${type}\\s*>|(?<!\\w|unsigned\\s+)${type}(?=\\()`,
     'g',
   )
   const castsByFile = new Map<string, Range[]>()

@@ -27,6 +27,17 @@ export function isMasked(module: TextModule, index: number, value: string): bool
   return false
 }
 
+/** Whether the first use of `value` after this line converts it, as an unsigned number, to 64 bits or to a float. */
+export function isWidened(module: TextModule, index: number, value: string): boolean {
+  for (let at = index + 1; at < index + MAX_LINES && module.original(at) !== '}'; at++) {
+    const line = module.original(at)
+    const isCheck = line.includes('!nosanitize')
+    if (!isCheck && line.match(/(?<!^ {2})%[\w.]+/g)?.includes(value))
+      return / = (?:zext|uitofp) i32 /.test(line)
+  }
+  return false
+}
+
 /** Whether this line passes `value` to `srand48`, which uses only 32 bits of its `long`. */
 export function isSeed(module: TextModule, index: number, value: string): boolean {
   return /@srand48(?:_r)?\(i32 (?:noundef )?([^,)]+)/.exec(module.original(index))?.[1] === value

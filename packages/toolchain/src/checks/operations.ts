@@ -1,5 +1,5 @@
 /** Checks arithmetic, shifts and implicit conversions of `long` and `unsigned long`, and removes the sanitizers' other checks. */
-import { hasWordMask, isMasked, isSeed } from './masks.ts'
+import { hasWordMask, isMasked, isSeed, isWidened } from './masks.ts'
 import type { SourceLocation, TextModule } from './module.ts'
 import {
   type Check,
@@ -77,27 +77,26 @@ export class OperationChecker {
       if (hasSizeOfLong(target)) keepCheck(this.#module, check, DOES_NOT_FIT)
       else removeCheck(this.#module, check)
     } else if (canonical === 'long') keepCheck(this.#module, check, OVERFLOWED)
-    else this.#checkArithmetic(check, checksUnsigned)
+    else this.#checkArithmetic(check, checksUnsigned, isOwnCode)
     return true
   }
 
-  #checkArithmetic(check: Check, checksUnsigned: boolean): void {
+  #checkArithmetic(check: Check, checksUnsigned: boolean, isOwnCode: boolean): void {
     const { handler, type, first, second, branch } = check
     removeCheck(this.#module, check)
     const result = restoreArithmetic(this.#module, check, this.#wraps || !type.isSigned)
     if (result === undefined || type.canonical !== 'unsigned long') return
     const operator = handler === 'negate_overflow' ? 'sub' : handler.slice(0, 3)
+    const operands = [this.#extend(first.value), this.#extend(second.value)]
+    if (operator !== 'sub' && [first, second].some(({ value }) => this.#isHash(value)))
+      this.#hashValues.add(result)
+    // Even a size or a negative value shows its 32 bits then, as in `int64_t gap = length - longer`.
+    else if (isOwnCode && isWidened(this.#module, branch, result))
+      this.#requireExact(check, operator, operands, false, OVERFLOWED, { allowsNegative: false })
     // It wraps below 0 with 64 bits too.
-    if (operator === 'sub') this.#signedValues.add(result)
-    else if ([first, second].some(({ value }) => this.#isHash(value))) this.#hashValues.add(result)
+    else if (operator === 'sub') this.#signedValues.add(result)
     else if (checksUnsigned && !isMasked(this.#module, branch, result))
-      this.#requireExact(
-        check,
-        operator,
-        [this.#extend(first.value), this.#extend(second.value)],
-        false,
-        OVERFLOWED,
-      )
+      this.#requireExact(check, operator, operands, false, OVERFLOWED)
   }
 
   #checkShift(check: Check, at: SourceLocation | undefined, checksUnsigned: boolean): boolean {
@@ -171,11 +170,15 @@ export class OperationChecker {
     [left, right]: readonly string[],
     isSigned: boolean,
     cause: string,
+    { allowsNegative = true } = {},
   ): void {
     const name = `%${this.#module.createName()}`
     this.#module.lines[check.next - 1] +=
       `\n  ${name}.left = ${left} to i64\n  ${name}.right = ${right} to i64\n  ${name} = ${operator} i64 ${name}.left, ${name}.right`
-    this.#requireFit(check, 'i64', name, isSigned, cause)
+    // Without its sign bit, a negative result is far too large.
+    if (!allowsNegative)
+      this.#module.lines[check.next - 1] += `\n  ${name}.unsigned = and i64 ${name}, ${2n ** 63n - 1n}`
+    this.#requireFit(check, 'i64', allowsNegative ? name : `${name}.unsigned`, isSigned, cause)
   }
 
   #requireFit(
