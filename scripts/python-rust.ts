@@ -5,6 +5,8 @@ import { join, resolve } from 'node:path'
 import { withCachedCrates } from './crate-cache.ts'
 
 const PYTHON_TOOLS = ['ruff==0.17.9', 'mypy==2.5.0']
+/** The Python code that is linked into the runtime, from the Python package's folder. */
+const RUNTIME_CODE = '../toolchain/runtime/python'
 const WINDOWS_COMMAND = 'installers/windows/command.rs'
 const CACHE = resolve('node_modules/.cache/lint')
 const PYTHON = join(CACHE, 'venv', process.platform === 'win32' ? 'Scripts' : 'bin', 'python')
@@ -19,14 +21,14 @@ export function hasClippy(): boolean {
 
 export function formatPython(): void {
   installPythonTools()
-  ruff('format', '.')
+  ruff('format', '.', RUNTIME_CODE)
 }
 
 export function lintPython(): void {
   installPythonTools()
-  ruff('check', '.')
-  ruff('format', '--check', '.')
-  run('packages/python', PYTHON, '-m', 'mypy', '--cache-dir', join(CACHE, 'mypy'), 'src')
+  ruff('check', '.', RUNTIME_CODE)
+  ruff('format', '--check', '.', RUNTIME_CODE)
+  run('packages/python', PYTHON, '-m', 'mypy', '--cache-dir', join(CACHE, 'mypy'), 'src', RUNTIME_CODE)
 }
 
 export async function lintRust(): Promise<void> {

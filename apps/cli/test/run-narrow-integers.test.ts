@@ -19,6 +19,7 @@ it.each([
   ['without a generation', '', SENT],
   ['of 0.7.0', '--retry-failed', { ...SENT, runtime: 2 }],
   ['of 0.7.0', '--local', { ...SENT, runtime: 2 }],
+  ['that was fetched', '--retry-failed', { key: '', campaign: 'c', failure: null }],
   ['of a local run', '--local', { key: '', campaign: '' }],
 ])('WSM-13 a Python result %s is moved aside once and computed again %s', async (_, option, entry) => {
   const files = { 's.py': 'print(1)', a: '1', 'runtime/lib/python3.12/os.py': '' }

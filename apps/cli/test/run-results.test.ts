@@ -255,7 +255,10 @@ describe('askee run with an existing output folder', () => {
     const lines = entries.map(([name, { verification: _, ...entry }], i) => {
       const cells = ['7', '112'.charAt(i % 3)]
       const repeat = [0, 1, 0, 3, 4, 3][i]
-      const seed = createHash('sha256').update('1').update(JSON.stringify([cells, repeat])).digest()
+      const seed = createHash('sha256')
+        .update('1')
+        .update(JSON.stringify([cells, repeat]))
+        .digest()
       const input = digestOf(encodeProgramInput({ args: ['p', ...cells], stdin: utf8('1'), seed }))
       const key = digestOf(utf8(`${digestOf(ARGUMENT_PRINTER_PROGRAM)},${input},1,any,strict`))
       return `${JSON.stringify([name, { ...entry, key }])}\n`

@@ -11,7 +11,7 @@ const FIRST_WITH_WIDE_INTEGERS = 3
 export const NARROW_INTEGERS_REASON =
   "up to Askee 0.7.0, NumPy's integers and sys.maxsize had 32 bits in a task, so Python results may be wrong. This command computes them again"
 
-/** A result that `askee results` has fetched has a campaign but no key, and its generation is not known. */
-export function predatesWideIntegers({ runtime = 1, key, campaign }: RunRecordEntry): boolean {
-  return runtime < FIRST_WITH_WIDE_INTEGERS && (key !== '' || campaign === '')
+/** The generation of a result that `askee results` has fetched is not known, so it counts as the first. */
+export function predatesWideIntegers({ runtime = 1 }: RunRecordEntry): boolean {
+  return runtime < FIRST_WITH_WIDE_INTEGERS
 }

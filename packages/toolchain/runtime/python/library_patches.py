@@ -30,8 +30,15 @@ def _patch_columns(names: Names) -> None:
     names["array"] = _widen_first_argument(names["array"])
 
 
-def _patch_frames(names: Names) -> None:
-    names["ndarray_to_mgr"] = _widen_first_argument(names["ndarray_to_mgr"])
+def _patch_blocks(names: Names) -> None:
+    """Does the same for what pandas computes itself, such as the sums of booleans."""
+    names["maybe_coerce_values"] = _widen_result(names["maybe_coerce_values"])
+
+
+def _patch_sparse_types(names: Names) -> None:
+    """The type of a sparse product would be int32 if its other factor is narrow."""
+    upcast, numpy = names["upcast"], sys.modules["numpy"]
+    names["upcast"] = lambda *types: upcast(*("q" if numpy.dtype(one).char == "l" else one for one in types))
 
 
 def _patch_promotion(names: Names) -> None:
@@ -51,9 +58,10 @@ def _patch_precisions(names: Names) -> None:
 _PATCHES = {
     "pandas.core.construction": _patch_columns,
     "pandas.core.dtypes.cast": _patch_promotion,
-    "pandas.core.internals.construction": _patch_frames,
+    "pandas.core.internals.blocks": _patch_blocks,
     "scipy.linalg._decomp_qz": _patch_precisions,
     "scipy.linalg._decomp_schur": _patch_precisions,
+    "scipy.sparse._sputils": _patch_sparse_types,
 }
 
 

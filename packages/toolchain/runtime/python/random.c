@@ -14,6 +14,7 @@ RANDOM_STATE_METHOD(31randint) {
 #define WIDE_DRAWS(name)                                                                                \
   RANDOM_STATE_METHOD(name) {                                                                           \
     Object *result = CALL_RANDOM_STATE(name);                                                           \
+    if (result && PyErr_Occurred()) release(result), result = NULL;                                     \
     return result && author_of(_PyEval_GetFrame()) == RESEARCHER ? widen_result(result, 0) : result;    \
   }
 WIDE_DRAWS(35choice)
@@ -33,12 +34,23 @@ typedef struct {
 } BitGenerator;
 
 static int raise_large_draw(void) {
-  return raise_overflow("RandomState cannot draw this beyond 2147483647 in a task. Use np.random.default_rng()");
+  return raise_overflow("RandomState needs more than 32 bits for this draw, which a task lacks. Use np.random.default_rng()");
 }
 
 WRAP(int32_t, npy_legacy_random_poisson, BitGenerator *generator, double mean) {
   /* That is ten standard deviations below the limit. */
   return mean > 2147e6 ? raise_large_draw() : __real_npy_legacy_random_poisson(generator, mean);
+}
+
+/* It squares a draw's distance from the mode, which overflows beyond 46340. That is 8.5 standard deviations at this variance. */
+WRAP(int32_t, legacy_random_binomial_btpe, BitGenerator *generator, int32_t trials, double p, void *state) {
+  if (trials * p * (1 - p) > 3e7) return raise_large_draw();
+  int32_t draw = __real_legacy_random_binomial_btpe(generator, trials, p, state);
+  return __builtin_fabs(draw - trials * p) > 46338 ? raise_large_draw() : draw;
+}
+
+WRAP(int64_t, legacy_random_hypergeometric, BitGenerator *generator, int64_t good, int64_t bad, int64_t sample) {
+  return fits_narrow(good + bad + 2) ? __real_legacy_random_hypergeometric(generator, good, bad, sample) : raise_large_draw();
 }
 
 WRAP(int64_t, legacy_logseries, BitGenerator *generator, double p) {

@@ -85,6 +85,10 @@ WRAP(int, array_getbuffer, Object *array, Buffer *buffer, int flags) {
   return -1;
 }
 
+WRAP(Object *, PyBytes_FromObject, Object *object) {
+  return object && is_narrow_array(object) && is_used_by(RESEARCHER, object) ? refuse_bytes() : __real_PyBytes_FromObject(object);
+}
+
 WRAP(Object *, array_view, VECTORCALL) {
   Object *view = __real_array_view(FORWARDED);
   if (!view || !is_narrow_array(self) || is_narrow_array(view) || !IS_CALLED_BY(RESEARCHER, view)) return view;

@@ -125,6 +125,7 @@ Object *PyUnicode_FromString(const char *);
 float npy_half_to_float(uint16_t);
 int PyArray_DescrConverter(Object *, Descr **);
 Descr *PyArray_DescrFromType(int);
+Descr *PyArray_DescrNewByteorder(Descr *, char);
 Object *PyArray_FromAny(Object *, Descr *, int, int, int, Object *);
 Object *__real_PyArray_FromArray(Array *, Descr *, int);
 Array *PyArray_NewFromDescr(Type *, Descr *, int, const int *, const int *, void *, int, Object *);

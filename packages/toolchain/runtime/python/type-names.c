@@ -18,14 +18,25 @@ WRAP(Object *, arraydescr_reduce, Descr *self, Object *args) {
 /* Positive inside compiled functions that need "long" to mean int64, or `int` to mean the narrow type. */
 static int needs_wide_long, needs_narrow_int;
 
+static int is_named_by_researcher(Object *name) {
+  /* NumPy's Python functions, such as np.ones, pass on the name that they were given. */
+  return is_used_by(RESEARCHER, name) || (author_of(_PyEval_GetFrame()) == NUMPY && author_outside_numpy() == RESEARCHER);
+}
+
 WRAP(Descr *, _convert_from_any, Object *object, int align) {
   if (object == (Object *)int_type) return descr(needs_narrow_int ? LONG : INT64);
+  /* The fields of a record, as in [("id", "l")] or "l,d", are converted by nested calls. */
+  int is_name = object->type == str_type;
+  int is_own = (is_name || object->type == list_type || object->type == tuple_type) && is_named_by_researcher(object);
+  needs_wide_long += is_own;
   Descr *found = __real__convert_from_any(object, align);
-  if (!found || object->type != str_type || found->byte_order == '>') return found;
-  if (found->number == INT && strcmp(PyUnicode_AsUTF8(object), PICKLED_NARROW_NAME) == 0) return descr(LONG);
-  if (found->number != LONG && found->number != ULONG) return found;
-  /* NumPy's Python functions, such as np.ones, pass on the name that they were given. */
-  int is_passed_on = author_of(_PyEval_GetFrame()) == NUMPY && author_outside_numpy() == RESEARCHER;
-  if (!needs_wide_long && !is_passed_on && !is_used_by(RESEARCHER, object)) return found;
-  return descr(found->number == LONG ? INT64 : UINT64);
+  needs_wide_long -= is_own;
+  if (!found || !is_name) return found;
+  if (found->number == INT && found->byte_order != '>' && strcmp(PyUnicode_AsUTF8(object), PICKLED_NARROW_NAME) == 0)
+    return descr(LONG);
+  if ((found->number != LONG && found->number != ULONG) || !(is_own || needs_wide_long)) return found;
+  Descr *wide = descr(found->number == LONG ? INT64 : UINT64);
+  if (found->byte_order == '>') wide = PyArray_DescrNewByteorder(wide, '>');
+  release(found);
+  return wide;
 }
