@@ -7,7 +7,6 @@ tests:
       - { series: 'askee_alarms{instance="lab",kind="project-impostor"}', values: '0x30 1x80 0x20' }
       - { series: 'askee_alarms{instance="lab",kind="audit"}', values: '0x30 1x80 0x20' }
       - { series: 'askee_behavior_alarms_total{instance="lab"}', values: '0x30 1x100' }
-      - { series: 'askee_behavior_alarms_total{instance="released"}', values: '0x30 1x100' }
       - { series: 'askee_backup_alarms{instance="lab"}', values: '0x30 1x60' }
       - { series: 'askee_key_alarms{instance="lab"}', values: '0x30 1x60' }
       - { series: 'askee_alarms{instance="lab",kind="demotion"}', values: '0x30 1x100' }
@@ -38,11 +37,7 @@ tests:
           - exp_labels: { severity: critical, instance: lab, kind: project-impostor }
             exp_annotations:
               summary: An impostor may use the keys of lab or of a computer that it works with
-              description: "'askee alarms' explains it, and takes your answer. Up to 0.6.0, use 'askee monitor partners'."
-          - exp_labels: { severity: critical, instance: released }
-            exp_annotations:
-              summary: An impostor may use the keys of released or of a computer that it works with
-              description: "'askee alarms' explains it, and takes your answer. Up to 0.6.0, use 'askee monitor partners'."
+              description: "'askee alarms' explains it, and takes your answer."
       - { eval_time: 115m, alertname: AskeeImpostor, exp_alerts: [] }
       - { eval_time: 30m, alertname: AskeeBackup, exp_alerts: [] }
       - eval_time: 35m

@@ -2,15 +2,12 @@
 groups:
   - name: askee
     rules:
-      # Agents up to 0.6.0 have no metric askee_alarms.
       - alert: AskeeImpostor
-        expr: >-
-          askee_alarms{kind=~".+-(impostor|identity)"} > 0
-          or (increase(askee_behavior_alarms_total[1h]) > 0 unless ignoring (kind) askee_alarms)
+        expr: askee_alarms{kind=~".+-(impostor|identity)"} > 0
         labels: { severity: critical }
         annotations:
           summary: An impostor may use the keys of {{ $labels.instance }} or of a computer that it works with
-          description: "'askee alarms' explains it, and takes your answer. Up to 0.6.0, use 'askee monitor partners'."
+          description: "'askee alarms' explains it, and takes your answer."
       # The kinds that have no rule of their own.
       - alert: AskeeAlarm
         expr: askee_alarms{kind!~".+-(impostor|identity)|demotion|backup|key-use"} > 0

@@ -105,7 +105,7 @@ function report(figure: (name: string) => number): BenchmarkReport {
   results.push({
     ...{ id: 'M-33', what: "speed of Fortran's `dgemm`, divided by that of the reference BLAS as a task" },
     ...{ value: figure('gain'), unit: '×', least: 2, aim: 4, better: 'higher' },
-    references: [{ what: 'the reference BLAS, which 0.5.0 linked', value: 1 }],
+    references: [{ what: 'the reference BLAS', value: 1 }],
     control: { what: 'the reference BLAS', value: 1 },
   })
   const row = (what: string, native: string, task: string, ratio: string): string[] => [

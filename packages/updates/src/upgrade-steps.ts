@@ -2,7 +2,7 @@
 import { compareVersions } from '@askee/core'
 import { z } from 'zod'
 
-/** The custom field in the targets metadata. Agents up to 0.6.0 ignore it, but would reject a new field of a file. */
+/** The custom field in the targets metadata. A file's own fields are strict, so it cannot be among those. */
 export const UPGRADE_FIELD = 'x-askee-upgrade'
 export const MAX_NOTES_LENGTH = 2000
 const HEADING = 'Before you upgrade'
@@ -16,7 +16,7 @@ const upgradeStepsSchema = z.object({ version: versionSchema, text: z.string().m
 export type UpgradeSteps = z.output<typeof upgradeStepsSchema>
 
 export const upgradeSchema = z.object({
-  /** The release notes, without what `notesForOldAgents` adds. */
+  /** The release notes, without what `withChangelogPointer` adds. */
   notes: z.string().max(MAX_NOTES_LENGTH),
   steps: z.array(upgradeStepsSchema).max(1000),
 })
@@ -30,21 +30,7 @@ export function describeUpgradeSteps(steps: readonly UpgradeSteps[], installed: 
     .join('\n\n')
 }
 
-/**
- * Agents up to 0.6.0 show only a release's notes. Extends those by as many lines of the newest steps as fit, and by where to
- * find the rest.
- */
-export function notesForOldAgents(notes: string, steps: readonly UpgradeSteps[]): string {
-  const [newest] = steps.toSorted((a, b) => compareVersions(b.version, a.version))
-  if (newest === undefined) return notes
-  const join = (lines: readonly string[]): string => `${lines.join('\n')}\n\n${POINTER}`.trim()
-  const lines = [notes, '', `${HEADING} to ${newest.version}:`]
-  const all = newest.text.split('\n')
-  if (join([...lines, ...all]).length <= MAX_NOTES_LENGTH) return join([...lines, ...all])
-  const omission = '(More steps follow in the changelog.)'
-  for (const line of all) {
-    if (join([...lines, line, omission]).length > MAX_NOTES_LENGTH) break
-    lines.push(line)
-  }
-  return join([...lines, omission])
+/** Returns the notes of a release's files, which an agent shows if it cannot read the steps. */
+export function withChangelogPointer(notes: string): string {
+  return `${notes.slice(0, MAX_NOTES_LENGTH - POINTER.length - 2)}\n\n${POINTER}`.trim()
 }

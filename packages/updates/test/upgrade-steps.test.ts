@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { proposeRelease, signAndPublish } from '../src/maintain/index.ts'
-import { describeUpgradeSteps, notesForOldAgents, UPGRADE_FIELD } from '../src/upgrade-steps.ts'
+import { describeUpgradeSteps, UPGRADE_FIELD } from '../src/upgrade-steps.ts'
 import { TestRepository } from './published.ts'
 
 const STEPS = ['0.11.0', '0.10.0', '0.9.0', '0.8.0'].map((version) => ({ version, text: `- Do ${version}.` }))
@@ -47,12 +47,5 @@ it('UPD-1 offers a release whose steps exceed their limit, and points to the cha
   signAndPublish(published)
   const { notes, steps } = await published.look().newest()
   expect(steps).toBeUndefined()
-  expect(notes).toMatch(/^It is faster\n\nBefore you upgrade to 0.10.0:\n- Do 0.10.0.\n.*help changelog$/s)
-})
-
-it.each([0, 1800])('UPD-1 fits whole steps into notes of %i characters for old agents', (length) => {
-  const text = Array.from({ length: 200 }, () => '- Do all of this step.').join('\n')
-  const notes = notesForOldAgents('n'.repeat(length), [{ version: '0.10.0', text }])
-  expect(notes.length).toBeLessThanOrEqual(2000)
-  expect(notes).toMatch(/this step\.\n\(More steps follow.*askee help changelog$/s)
+  expect(notes).toMatch(/^It is faster\n\nOnce it is installed.*help changelog$/)
 })

@@ -10,7 +10,7 @@ export const REVOCATION_TOPIC: TopicName = '/askee/topic/revocations/1'
 export const REVOCATION_PROTOCOL: ProtocolName = '/askee/consent/revocation/1'
 /** Protocol that returns a node's status list, signed by the node's owner. */
 export const STATUS_PROTOCOL: ProtocolName = '/askee/consent/status/1'
-/** Protocol that returns a node's status list, signed by its delegated status key. Version 0.1.0 lacks it. */
+/** Protocol that returns a node's status list, signed by its delegated status key. */
 export const DELEGATED_STATUS_PROTOCOL: ProtocolName = '/askee/consent/status/2'
 export const CONSENT_PROTOCOLS: readonly ProtocolName[] = [
   REVOCATION_PROTOCOL,

@@ -90,7 +90,7 @@ export function openGenerationsFile(
   const entries = new Map(Object.entries(content?.databases ?? {}))
   const folders = new Map(Object.entries(content?.folders ?? {}))
   let count = content?.count ?? 0
-  // Version 0.4.0 preserves the digests but not their files, so they would undo every setting that was changed there.
+  // A release that preserves the digests without updating them may have run since. They would undo its changed settings.
   if (folders.get(STATE_FOLDER)?.epoch !== String(count)) folders.delete(STATE_FOLDER)
 
   const persist = (): void => {

@@ -6,7 +6,7 @@ import { writeDurably } from '@askee/store'
 import { Metadata, Root, Snapshot, Targets, Timestamp } from '@tufjs/models'
 import { assertSigned, parseMetadata, type RoleMetadata, type RoleName } from '../metadata.ts'
 import { isFileName, REPOSITORY_LOCATION_FIELD, releaseSchema } from '../releases.ts'
-import { notesForOldAgents, UPGRADE_FIELD, type UpgradeSteps, upgradeSchema } from '../upgrade-steps.ts'
+import { UPGRADE_FIELD, type UpgradeSteps, upgradeSchema, withChangelogPointer } from '../upgrade-steps.ts'
 import { type RoleKey, signMetadata, toTufKey } from './role-key.ts'
 
 /**
@@ -81,7 +81,9 @@ export function proposeRelease(
   }
   const steps = changelog.filter((one) => version !== undefined && compareVersions(one.version, version) <= 0)
   const upgrade = parse({ notes, steps }, upgradeSchema)
-  const custom = version && parse({ version, notes: notesForOldAgents(notes, steps) }, releaseSchema)
+  const custom =
+    version &&
+    parse({ version, notes: steps.length > 0 ? withChangelogPointer(notes) : notes }, releaseSchema)
   const targets = files.map((path) => {
     const name = basename(path)
     if (!isFileName(name))
