@@ -260,7 +260,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         const root = join(repository, 'metadata/1.root.json')
         const args = ['update', '--check', '--root', root, '--data', join(home, 'released')]
         const { stdout } = await run(process.execPath, [(await buildReleasedVersion()).main, ...args])
-        expect(stdout).toMatch(/is ready.*Finish your jobs.*askee help changelog/s)
+        expect(stdout).toMatch(/is ready.*Before you upgrade to [\d.]+:\n +- Finish your jobs/s)
       },
       TIMEOUT_MS,
     )
