@@ -65,6 +65,8 @@ long stops_negative_to_double(void) { long a = -3 * one; unsigned b = 2; double 
 long stops_negative_to_int64(void) { long a = -3 * one; unsigned b = 2; int64_t sum = a + b; return sum > 0; }
 long stops_size_difference(void) { int64_t gap = strlen("a") - size; return gap > 0; }
 long stops_size_product(void) { uint64_t bytes = size * 8; return bytes / 100; }
+long stops_size_pairs(void) { size_t n = 100000 * one; return n * (n - 1) / 2; }
+long stops_even_constant(void) { unsigned long gigabytes = 5 * one; return gigabytes * 1000000000UL / 10; }
 
 // Portable generators and hashes.
 unsigned long seed_twister(unsigned long state) { state = 1812433253 * (state ^ (state >> 30)) + 1; state &= 0xffffffffUL; return state; }

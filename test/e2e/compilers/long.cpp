@@ -18,6 +18,7 @@ long stops_function_cast() { return long(large); }
 long stops_size() { count_t a = top; a += std::string("abc").size(); return a; }
 long stops_catch() { try { throw 1; } catch (int one) { return top + one; } }
 long stops_accumulate() { long values[] = {top, top}; return std::accumulate(values, values + 2, 0L); }
+long stops_accumulate_unsigned() { unsigned long values[] = {4000000000, 1000000000}; return std::accumulate(values, values + 2, 0UL) / 10; }
 
 #define SHOW(value) printf("%s = %lld\n", #value, (long long)(value))
 

@@ -55,7 +55,7 @@ describe('the checks of long', () => {
         expect(message).toMatch(
           /^askee: (?:a long|a value|an unsigned long) .*int64_t.*-fno-long-checks\.\n$/,
         )
-        expect(message).toContain(name === 'stops_accumulate' ? 'in accumulate<' : place)
+        expect(message).toContain(name.startsWith('stops_accumulate') ? 'in accumulate<' : place)
       }
     },
   )

@@ -18,7 +18,9 @@ const SHIFTED_TOO_FAR = 'a long was shifted too far'
 /** Programs let these wrap on purpose, in hashes and to count down, and their size is known to vary. */
 const SIZE_TYPES = /size_t|size_type|uintptr_t/
 const ARITHMETIC = / = (add|sub|mul) i32 ([%\w.-]+), ([%\w.-]+)$/
-/** The smallest constant that is taken for part of a hash, if it has the suffix `UL`. */
+/** The algorithms of C++'s library that sum the program's own values. */
+const SUMMING_HEADER = /__numeric[\\/](?:accumulate|inner_product|partial_sum|reduce|transform_reduce)\.h$/
+/** The smallest constant that is taken for part of a hash, if it is odd and has the suffix `UL`. */
 const MIN_HASH_CONSTANT = 2 ** 16
 
 export class OperationChecker {
@@ -62,11 +64,15 @@ export class OperationChecker {
 
   /** Returns false if the compiler has evaluated the operation, and it is too late to check it. */
   #handle(check: Check, at: SourceLocation | undefined): boolean {
-    const isOwnCode = at !== undefined && !this.#sources.isSystemFile(at.file)
+    const isOwnCode =
+      at !== undefined && (!this.#sources.isSystemFile(at.file) || SUMMING_HEADER.test(at.file))
     const { handler, type, target } = check
     const { canonical, name } = handler === 'implicit_conversion' ? target : type
+    // A product of two variables is a count, such as that of all pairs. A hash multiplies by a constant.
+    const isCount =
+      handler === 'mul_overflow' && [check.first, check.second].every(({ value }) => value.startsWith('%'))
     const checksUnsigned =
-      canonical === 'unsigned long' && !SIZE_TYPES.test(name) && isOwnCode && !this.#hasWordMask
+      canonical === 'unsigned long' && (isCount || !SIZE_TYPES.test(name)) && isOwnCode && !this.#hasWordMask
     if (handler === 'shift_out_of_bounds') return this.#checkShift(check, at, checksUnsigned)
     if (handler === 'implicit_conversion') {
       if (isSeed(this.#module, check.next, check.second.value)) removeCheck(this.#module, check)
@@ -154,7 +160,9 @@ export class OperationChecker {
   #isHash(value: string): boolean {
     return (
       this.#hashValues.has(value) ||
-      (Math.abs(Number(value)) >= MIN_HASH_CONSTANT && !this.#signedValues.has(value))
+      (Math.abs(Number(value)) >= MIN_HASH_CONSTANT &&
+        Number(value) % 2 !== 0 &&
+        !this.#signedValues.has(value))
     )
   }
 
