@@ -116,7 +116,8 @@ describe.skipIf(releasedVersionSkipReason() !== undefined)('after an update from
     const { main } = await buildReleasedVersion()
     const released = (...words: string[]) => run(main, process.execPath, main, ...words)
     await released('record', firstRun.id, '--output', 'again.zip', '--data', '../requester')
-    expect((await released('verify', 'again.zip', '--sample', '0')).stdout).toContain('nothing differs')
+    const { stdout } = await released('verify', 'again.zip', '--sample', '0', '--json')
+    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'verified' })
   })
 
   it('OPS-7 a local run recognizes the results in that folder as its own', async () => {
