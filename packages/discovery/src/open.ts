@@ -112,6 +112,11 @@ function notFetched(error: unknown, peer: string): Error {
     const text = 'This invitation is no longer open. Ask whoever gave you the code for a new one.'
     return invitationError('invitation/unknown', text, error)
   }
+  if (errorCode(error) === 'mesh/unsupported-protocol') {
+    const text =
+      'The project is still starting, or its Askee is older than 0.7.0. Try again, or ask its researcher to update.'
+    return invitationError('invitation/unreachable', text, error)
+  }
   const { error: why = errorCode(error), remedy = 'It may be switched off.' } = details
   const failure = `The computer that this invitation leads to does not answer${why === undefined ? '' : ` (${why})`}. ${remedy}`
   if (!isForOwnNetwork([peer])) {

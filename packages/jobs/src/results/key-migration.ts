@@ -44,7 +44,10 @@ export function migrateTaskKeys(
   const withImage = (digest: string): string => (image === undefined ? digest : `${digest},${image}`)
   const suffixes = listLimitSuffixes(options)
   const newKeys = new Map<string, string>()
+  // Unmatched entries stay, so without this each run would hash all inputs again.
+  const recordedKeys = new Set(record.entries.values().map(({ key }) => key))
   for (const { job, digest, key } of tasks) {
+    if (recordedKeys.has(key)) continue
     const inputs = [withImage(digest)]
     if (inlineFiles !== undefined) inputs.push(digestOf(encode(job, job.input.read(), inlineFiles)))
     const repeat = repeatOf(job)

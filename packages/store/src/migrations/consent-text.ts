@@ -42,7 +42,8 @@ const UNITS = { days: 24 * HOUR, h: HOUR, min: 60_000, s: 1000, ms: 1 }
 /** Renders each text that the user may have seen, and compares its digest. None matches after a narrowing renewal. */
 export function isTextOfFormat3Or4(digest: string, terms: Terms, signedManifest: string): boolean {
   const payload = (signedManifest.split('.')[1] ?? '').replaceAll('-', '+').replaceAll('_', '/')
-  const manifest: Manifest | undefined = orUndefined(() => JSON.parse(fromUtf8(fromBase64(payload))))
+  const padded = payload.padEnd(4 * Math.ceil(payload.length / 4), '=')
+  const manifest: Manifest | undefined = orUndefined(() => JSON.parse(fromUtf8(fromBase64(padded))))
   if (manifest === undefined) return false
   // Each renewal has lowered the stored number.
   for (let maxRenewals = terms.maxRenewals; maxRenewals <= manifest.max_renewals; maxRenewals++)
