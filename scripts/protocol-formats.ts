@@ -129,7 +129,6 @@ export const REQUESTS: Readonly<Record<string, readonly RequestFormat[]>> = {
       'the certificate',
       '`new`, `known` or `over`',
     ],
-    ['consent/status/1', consent.STATUS_PROTOCOL_LIMITS, NOTHING, 'the status list'],
     [
       'consent/status/2',
       consent.DELEGATED_STATUS_PROTOCOL_LIMITS,

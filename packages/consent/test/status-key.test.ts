@@ -1,4 +1,4 @@
-import { silentLogger, systemRandom, utf8 } from '@askee/core'
+import { silentLogger, systemRandom } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { CONSENT_MIGRATIONS, openDatabase } from '@askee/store'
@@ -11,7 +11,6 @@ import {
 } from '../src/index.ts'
 import { signStatusKeyDelegation } from '../src/revocation/status-key.ts'
 import { signStatusList, verifyStatusList } from '../src/revocation/status-list.ts'
-import { STATUS_PROTOCOL, STATUS_PROTOCOL_LIMITS } from '../src/revocation/topic.ts'
 import { testRegistry } from '../src/testing/index.ts'
 import {
   expectedParties,
@@ -78,17 +77,14 @@ describe('the status key', () => {
     expect(read(list)).toBe('consent/type')
   })
 
-  it('CON-5 signs successive lists under one delegation, while version 0.1.0 nodes may still sign with the owner’s key', async () => {
+  it('CON-5 signs successive lists under one delegation', async () => {
     const time = new VirtualTime(NOW)
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     const [asker, worker] = [exchangeOn(network, time), exchangeOn(network, time)]
-    const former = network.node(createIdentity(systemRandom).id, { topics: createConsentTopicRules(time) })
-    former.handle(STATUS_PROTOCOL, STATUS_PROTOCOL_LIMITS, async () => utf8('signed by its owner'))
     for (const { mesh, exchange } of [asker, worker]) {
       await mesh.start()
       await exchange.start()
     }
-    await former.start()
     const { registry } = worker
     const text = await asker.exchange.fetch(registry.statusUri, worker.mesh.self)
     expect(text).toContain('~')
@@ -97,9 +93,7 @@ describe('the status key', () => {
     const again = await asker.exchange.fetch(registry.statusUri, worker.mesh.self)
     expect(again).not.toBe(text)
     expect(again?.split('~')[0]).toBe(text?.split('~')[0])
-    expect(await asker.exchange.fetch('askee://former', former.self)).toBe('signed by its owner')
     for (const { mesh, exchange } of [asker, worker]) await exchange.stop().then(() => mesh.stop())
-    await former.stop()
   })
 
   it('CON-5 gets a new, valid delegation as soon as the node’s wrong clock is corrected', () => {

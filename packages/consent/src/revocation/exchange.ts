@@ -1,13 +1,11 @@
 import {
   type Clock,
-  errorCode,
   errorText,
   ListenerSet,
   type Logger,
   type Mesh,
   type Milliseconds,
   type NodeId,
-  type ProtocolName,
   type Startable,
   type Timers,
   utf8,
@@ -27,8 +25,6 @@ import {
   REVOCATION_PROTOCOL,
   REVOCATION_PROTOCOL_LIMITS,
   REVOCATION_TOPIC,
-  STATUS_PROTOCOL,
-  STATUS_PROTOCOL_LIMITS,
 } from './topic.ts'
 import type { StatusListSource } from './verifier.ts'
 
@@ -258,7 +254,6 @@ export function createRevocationExchange(
           deliveries.emit(from)
           return utf8(verdict)
         }),
-        mesh.handle(STATUS_PROTOCOL, STATUS_PROTOCOL_LIMITS, async () => utf8(registry.statusList())),
         mesh.handle(DELEGATED_STATUS_PROTOCOL, DELEGATED_STATUS_PROTOCOL_LIMITS, async () =>
           utf8(registry.statusList(await statusKey())),
         ),
@@ -280,13 +275,9 @@ export function createRevocationExchange(
     async fetch(uri, subject) {
       if (uri === registry.statusUri) return registry.statusList()
       const { signal } = abort
-      const request = async (protocol: ProtocolName): Promise<string> =>
-        decodeLatin1(await mesh.request(subject, protocol, new Uint8Array(), { timeout, signal }))
       try {
-        return await request(DELEGATED_STATUS_PROTOCOL).catch((error: unknown) => {
-          if (errorCode(error) === 'mesh/unsupported-protocol') return request(STATUS_PROTOCOL)
-          throw error
-        })
+        const options = { timeout, signal }
+        return decodeLatin1(await mesh.request(subject, DELEGATED_STATUS_PROTOCOL, new Uint8Array(), options))
       } catch (error) {
         if (signal.aborted) throw error
         return records.readList(subject, signal)

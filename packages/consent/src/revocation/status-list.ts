@@ -8,7 +8,7 @@ import { signJws, verifyDocument } from '../token/jws.ts'
 import { MAX_DELEGATION_BYTES, verifyStatusKeyDelegation } from './status-key.ts'
 
 /** Maximum size of a status list, to fit in one DHT record. A list of 4,096 tokens, 1,000 of them revoked, takes about 1 KiB. */
-export const MAX_STATUS_LIST_BYTES = 6144
+const MAX_STATUS_LIST_BYTES = 6144
 /** Maximum size of a status list together with the owner's delegation to the key that signed it. */
 export const MAX_DELEGATED_STATUS_LIST_BYTES = MAX_DELEGATION_BYTES + 1 + MAX_STATUS_LIST_BYTES
 /** Maximum size of a decompressed status list, as a guard against decompression bombs. It allows 4 million entries. */

@@ -1,22 +1,16 @@
 import type { Clock, ProtocolLimits, ProtocolName, TopicName, TopicRules } from '@askee/core'
 import { MAX_CLOCK_SKEW_MS } from '../signed-fields.ts'
 import { MAX_CERTIFICATE_BYTES, verifyCertificate } from './certificate.ts'
-import { MAX_DELEGATED_STATUS_LIST_BYTES, MAX_STATUS_LIST_BYTES } from './status-list.ts'
+import { MAX_DELEGATED_STATUS_LIST_BYTES } from './status-list.ts'
 
 /** Gossip topic for revocation certificates. */
 export const REVOCATION_TOPIC: TopicName = '/askee/topic/revocations/1'
 
 /** Protocol that delivers a revocation certificate to one node, which acknowledges it. */
 export const REVOCATION_PROTOCOL: ProtocolName = '/askee/consent/revocation/1'
-/** Protocol that returns a node's status list, signed by the node's owner. */
-export const STATUS_PROTOCOL: ProtocolName = '/askee/consent/status/1'
 /** Protocol that returns a node's status list, signed by its delegated status key. */
 export const DELEGATED_STATUS_PROTOCOL: ProtocolName = '/askee/consent/status/2'
-export const CONSENT_PROTOCOLS: readonly ProtocolName[] = [
-  REVOCATION_PROTOCOL,
-  STATUS_PROTOCOL,
-  DELEGATED_STATUS_PROTOCOL,
-]
+export const CONSENT_PROTOCOLS: readonly ProtocolName[] = [REVOCATION_PROTOCOL, DELEGATED_STATUS_PROTOCOL]
 
 /** Rate limit for revocation messages. `BURST` lets an owner revoke many consents at once. Verifying one message takes 0.3 ms. */
 const PER_SECOND = 2
@@ -29,16 +23,12 @@ export const REVOCATION_PROTOCOL_LIMITS: ProtocolLimits = {
   burst: BURST,
   concurrency: 4,
 }
-export const STATUS_PROTOCOL_LIMITS: ProtocolLimits = {
+export const DELEGATED_STATUS_PROTOCOL_LIMITS: ProtocolLimits = {
   maxRequestBytes: 0,
-  maxResponseBytes: MAX_STATUS_LIST_BYTES,
+  maxResponseBytes: MAX_DELEGATED_STATUS_LIST_BYTES,
   ratePerSecond: 1,
   burst: 10,
   concurrency: 2,
-}
-export const DELEGATED_STATUS_PROTOCOL_LIMITS: ProtocolLimits = {
-  ...STATUS_PROTOCOL_LIMITS,
-  maxResponseBytes: MAX_DELEGATED_STATUS_LIST_BYTES,
 }
 
 /**
