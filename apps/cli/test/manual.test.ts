@@ -61,7 +61,7 @@ it.each([
   ['run only at night', 0, /^(?!Usage).*askee help volunteers\/rules#/s],
   ['fortran', 2, /askee help researchers\/compiling/],
   ['stauts', 2, /askee help \S+#/],
-  ['docs/reference/cli/audit.md.', 0, /^The audit log\n/],
+  ['docs/reference/compatibility.md.', 0, /^Compatibility\n/],
 ])('OPS-8 askee help %s answers from the manual, and exits with %d', (words, code, text) => {
   const { stdout, stderr, status } = spawnSync(process.execPath, [ASKEE, 'help', ...words.split(' ')], {
     encoding: 'utf8',

@@ -2,4 +2,4 @@
 export { listUpgradeSteps } from './changelog.ts'
 export { type Content, type Element, parsePage, type Section, selectSection, textOf } from './page.ts'
 export { createSearch, type SearchResult } from './search.ts'
-export { findTopics, followMove, INDEX_TOPIC, pathOf, type Sources } from './topics.ts'
+export { findTopics, INDEX_TOPIC, pathOf, type Sources } from './topics.ts'

@@ -11,9 +11,6 @@ export const NAMED_PAGES: ReadonlyMap<string, string> = new Map([
 /** The pages for contributors. All other pages under `docs` belong to the manual. */
 const FOR_CONTRIBUTORS = /^(?:internals\/.*|design|requirements|reference\/dependencies)$/
 
-/** The sections that replace pages whose paths released messages print. */
-const MOVED = new Map([['reference/cli/audit', 'operators/keys#the-audit-log']])
-
 /** The Markdown text of each topic. */
 export type Sources = Readonly<Record<string, string>>
 
@@ -29,13 +26,8 @@ export function pathOf(topic: string): string {
   return NAMED_PAGES.get(topic) ?? `docs/${topic}.md`
 }
 
-/** Returns the `TOPIC#ANCHOR` that replaces a removed page's path. Any other name is returned unchanged. */
-export function followMove(name: string): string {
-  return MOVED.get(topicOf(name) ?? name) ?? name
-}
-
 /**
- * Returns the topics that a name may mean. The name is a topic, a page's path as older versions print it, or a topic without
+ * Returns the topics that a name may mean. The name is a topic, a page's path in the repository, or a topic without
  * its folder. Pages in nested folders need their full name, so that a word such as "verification" does not open a wire format.
  */
 export function findTopics(name: string, topics: readonly string[]): string[] {

@@ -1,4 +1,4 @@
-import { createSearch, findTopics, followMove, parsePage, selectSection } from '@askee/manual'
+import { createSearch, findTopics, parsePage, selectSection } from '@askee/manual'
 import { readSources } from '@askee/manual/files'
 import { printNote, printToStdout, supportsAnsi } from '../terminal/output.ts'
 import { printPaged } from '../terminal/pager.ts'
@@ -13,7 +13,7 @@ const MAX_RESULTS = 5
 export async function showManual(query: string): Promise<'pages' | 'matches' | 'nothing'> {
   const sources = await readSources()
   // A topic that was copied from a message may end with the sentence's punctuation.
-  const [name = '', anchor] = followMove(query.replace(/[.,;)]+$/, '')).split('#')
+  const [name = '', anchor] = query.replace(/[.,;)]+$/, '').split('#')
   const [topic, ...others] = findTopics(name, Object.keys(sources))
   if (topic === undefined || others.length > 0) {
     const results = createSearch(sources)(query, MAX_RESULTS)
