@@ -1,6 +1,12 @@
 import type { Requester, Worker } from '@askee/compute'
 import { createFeatures, errorCode, type Mesh, type NodeId, startAll, toFileError } from '@askee/core'
-import { type AgentPaths, agentPaths, type Closable, setAsideClonedData } from '@askee/data-directory'
+import {
+  type AgentPaths,
+  agentPaths,
+  type Closable,
+  setAsideClonedData,
+  upgradeDataDirectory,
+} from '@askee/data-directory'
 import { type LeaderLease, openLeaderLease, startWithRepair } from '@askee/recovery/node'
 import { FEATURES } from './features.ts'
 import { createControlServer } from './http/server.ts'
@@ -116,7 +122,7 @@ export async function checkDataCompatibility(init: AgentInit, copy: string): Pro
 }
 
 /**
- * Unlocks the keys and creates all features, without starting any.
+ * Unlocks the keys, upgrades the data and creates all features, without starting any.
  * @param opened collects the resources that the caller must close, even if this function throws
  * @param acquireLease resolves when this machine is the primary; nothing is signed or sent before that
  */
@@ -137,6 +143,7 @@ async function compose(
   opened.push(leaderLease)
   await acquireLease(leaderLease)
   signal?.throwIfAborted()
+  await upgradeDataDirectory(unlocked)
   const { identity } = leaderLease
   const secrets = { ...unlocked.secrets, node: identity }
   const context: FeatureContext = { ...unlocked, secrets, identity, leaderLease, decorators, requestStop }

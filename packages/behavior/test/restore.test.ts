@@ -79,7 +79,11 @@ describe.each([
   it('BEH-7 takes no new proof after the first day, so one lucky guess of the markers does not reveal the secret', async () => {
     const { partners = [] } = structuredClone(backups.after.kept) ?? {}
     // This node stands in for a thief's lucky guess: its markers are right, but its proof is new.
-    const lucky = { v: 1 as const, partners: partners.map((one) => ({ ...one, since: time.now() })) }
+    const lucky = {
+      v: 1 as const,
+      seed: seededRandom(10).bytes(32),
+      partners: partners.map((one) => ({ ...one, since: time.now() })),
+    }
     work(await restore({ kept: lucky }, { seed: 10 }))
     work(await restore({ kept: undefined }, { seed: 10 }))
     expect(observer.markers.partners()).toMatchObject([{ alarm: { cause: 'impostor' } }])
@@ -104,28 +108,12 @@ describe.each([
   })
 })
 
-describe('a stored alarm', () => {
-  const start = async (cause: 'copy' | 'impostor', seed: Uint8Array<ArrayBuffer> | undefined, since = 1) => {
-    const partner = { peer: 'alice', secret: new Uint8Array(32), since, right: 1, tokens: [] }
-    const kept = { v: 1 as const, seed, partners: [{ ...partner, alarm: { at: 2, cause } }] }
-    const { markers } = await createMarkerTestNode('bob', new VirtualTime(), { kept })
-    return markers.alarmOf('alice' as NodeId)?.cause
-  }
-
-  it('BEH-7 survives a restart', async () => {
-    expect(await start('copy', new Uint8Array(32))).toBe('copy')
-  })
-
-  it('BEH-7 ends at an update if the suspect was accepted since', async () => {
-    expect(await start('impostor', undefined, 3)).toBeUndefined()
-  })
-
-  it('BEH-7 survives the migration of a file without a seed, unless a restore may have caused it', async () => {
-    expect([await start('impostor', undefined), await start('copy', undefined)]).toEqual([
-      'impostor',
-      undefined,
-    ])
-  })
+it('BEH-7 a stored alarm survives a restart', async () => {
+  const partner = { peer: 'alice', secret: new Uint8Array(32), since: 1, right: 1, tokens: [] }
+  const alarm = { at: 2, cause: 'copy' as const }
+  const kept = { v: 1 as const, seed: new Uint8Array(32), partners: [{ ...partner, alarm }] }
+  const { markers } = await createMarkerTestNode('bob', new VirtualTime(), { kept })
+  expect(markers.alarmOf('alice' as NodeId)).toEqual(alarm)
 })
 
 describe('the clone detector', () => {

@@ -12,6 +12,7 @@ import { DamageReport } from './damage-report.ts'
 import { type DeviceKeyChoice, openDeviceKey } from './device-key.ts'
 import { refreshKeyCopies } from './key-copies.ts'
 import { createKeyRollbackGuard } from './key-files.ts'
+import { migratePlaintextSeed } from './migrations/keys.ts'
 import type { AgentPaths } from './paths.ts'
 import { openVaultKey, type VaultKey } from './vault-key.ts'
 
@@ -127,8 +128,8 @@ async function openWith(
       : await createKeyRollbackGuard({ deviceKey, random, generations }, paths, unrecorded)
   const older = olderKeys === 'report' ? ((await files?.older()) ?? []) : []
   const keys = files === undefined || older.length > 0 ? unrecorded : await files.open()
-  await keys.adopt('node', paths.rawNodeKey)
-  await keys.adopt('owner', paths.rawOwnerKey)
+  await migratePlaintextSeed(keys, 'node', paths.rawNodeKey)
+  await migratePlaintextSeed(keys, 'owner', paths.rawOwnerKey)
   if (keys !== unrecorded) refreshKeyCopies(paths)
   const onLostCommits = (log: string): void => {
     orUndefined(() => damage.setAside(log, 'copy'))

@@ -4,6 +4,7 @@
  */
 
 export * from './device-key/index.ts'
+export { eraseFile, readIfExists } from './files.ts'
 export * from './hierarchy/index.ts'
 export { createIdentity, type Identity, identityFromSeed } from './identity.ts'
 export * from './key-store/index.ts'

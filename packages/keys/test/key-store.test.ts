@@ -1,14 +1,5 @@
 import { spawn } from 'node:child_process'
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -17,7 +8,6 @@ import * as fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
   backUpKeys,
-  createIdentity,
   type DeviceKey,
   type KeyStore,
   openKeyStore,
@@ -207,40 +197,6 @@ describe('identities in the key store', () => {
     const { id } = await store.identity('node')
     expect((await (await at.open()).identity('node')).id).toBe(id)
     expect((await store.identity('owner')).id).not.toBe(id)
-  })
-
-  it('STO-1 migrates a plaintext seed and erases its file', async () => {
-    const at = await home()
-    const identity = createIdentity(random)
-    const raw = join(at.directory, '..', 'node.key')
-    mkdirSync(join(at.directory, '..'), { recursive: true })
-    writeFileSync(raw, identity.exportSeed())
-    const store = await at.open()
-    await store.adopt('node', raw)
-    expect(existsSync(raw)).toBe(false)
-    expect((await store.identity('node')).id).toBe(identity.id)
-    expect(everything(at.directory).includes(Buffer.from(identity.exportSeed()))).toBe(false)
-    await store.adopt('node', raw)
-    expect((await store.identity('node')).id).toBe(identity.id)
-  })
-
-  it('STO-2 resumes an interrupted seed migration without overwriting a different identity', async () => {
-    const at = await home()
-    const identity = createIdentity(random)
-    const store = await at.open()
-    const raw = join(folder, 'raw.key')
-    // The seed is already wrapped, but the plaintext file still exists.
-    await store.replace('node', identity.exportSeed())
-    writeFileSync(raw, identity.exportSeed())
-    await store.adopt('node', raw)
-    expect(existsSync(raw)).toBe(false)
-
-    writeFileSync(raw, createIdentity(random).exportSeed())
-    expect(await codeOf(store.adopt('node', raw))).toBe('keys/migration-conflict')
-    expect(existsSync(raw)).toBe(true)
-    writeFileSync(raw, new Uint8Array(31))
-    expect(await codeOf(store.adopt('node', raw))).toBe('keys/identity-file')
-    expect((await store.identity('node')).id).toBe(identity.id)
   })
 })
 

@@ -13,7 +13,6 @@ import {
   type KeyStore,
   openKeyStore,
   openSoftwareDeviceKey,
-  ROTATION_POLICIES,
 } from '../src/index.ts'
 
 const HOUR = 3_600_000
@@ -56,7 +55,7 @@ describe('signing keys', () => {
     await ring.stop()
   })
 
-  it('KEY-1 a stored 90-day audit key is replaced early and still signs the ID of its successor', async () => {
+  it('KEY-1 an audit key that expired while the agent was stopped still signs the ID of its successor', async () => {
     const time = new VirtualTime()
     const store = await keyStore()
     const sealed: string[] = []
@@ -71,14 +70,12 @@ describe('signing keys', () => {
       sealLog: (key: Identity, next: string) =>
         void sealed.push(`${computeKeyId('audit', key.publicKey)} ${next}`),
     }
-    const days = { activeFor: 90 * 24 * HOUR, lead: 24 * HOUR, grace: 24 * HOUR }
-    const former = createKeyRing(parts, { policies: { ...ROTATION_POLICIES, audit: days } })
+    const former = createKeyRing(parts)
     await former.start()
     await former.stop()
     const auditKid = (ring: KeyRing) =>
       ring.keys().find(({ use, state }) => use === 'audit' && state === 'active')?.kid
     const old = auditKid(former) as string
-    // This also holds across days in which the agent did not run.
     await time.advance(5 * 24 * HOUR)
     const ring = createKeyRing(parts)
     await ring.start()

@@ -23,7 +23,5 @@ export function openBrowserKeyStore(random: Random): KeyStore {
     destroy: async (name) => void database.prepare('DELETE FROM secrets WHERE name = ?').run(name),
     names: async () => database.prepare('SELECT name FROM secrets ORDER BY name').pluck().all() as string[],
     identity: async (name) => identityFromSeed(await secret(name, SEED_BYTES)),
-    // A tab has no seed files of earlier versions.
-    adopt: async () => {},
   }
 }

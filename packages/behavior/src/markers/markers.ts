@@ -38,8 +38,8 @@ const MAX_PARTNERS = 10_000
 const SEED_BYTES = 32
 export const storedPartnerListSchema = z.object({
   v: z.literal(1),
-  /** The source of this node's restore proofs. A file without one is migrated at the start. */
-  seed: exactBytes(SEED_BYTES).optional(),
+  /** The source of this node's restore proofs. */
+  seed: exactBytes(SEED_BYTES),
   partners: z.array(partnerMarkerStateSchema).max(MAX_PARTNERS),
 })
 
@@ -304,14 +304,9 @@ export function createMarkerService(
     async start() {
       const stored = memory.read()
       for (const partner of stored?.partners ?? []) partners.set(partner.peer, partner)
-      if (stored?.seed === undefined) {
-        for (const partner of [...partners.values()].filter(hasObsoleteAlarm)) {
-          logger.warn({ peer: partner.peer, ...partner.alarm }, 'an alarm of an earlier version was closed')
-          partner.alarm = null
-        }
-        // The new seed is written at once, so that it precedes every backup.
-        write()
-      } else seed = stored.seed
+      // A new seed is written at once, so that it precedes every backup.
+      if (stored === undefined) write()
+      else seed = stored.seed
       cancelEvaluation = timers.every(EVALUATION_INTERVAL, () => workload.judge(clock.now()))
     },
     async stop() {
@@ -328,11 +323,6 @@ function emptyEvidence(): PartnerSuspicion {
     lastLogged: undefined,
     cloneDetectors: new Map(),
   }
-}
-
-/** In a file without a seed, an alarm may stand for a restore, or may have stayed open after its suspect was accepted. */
-function hasObsoleteAlarm({ alarm, since }: PartnerMarkerState): boolean {
-  return alarm !== null && (alarm.cause === 'copy' || since === null || since > alarm.at)
 }
 
 function shouldPersist({ secret, alarm }: PartnerMarkerState): boolean {

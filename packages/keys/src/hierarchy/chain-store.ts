@@ -35,8 +35,6 @@ export async function loadKeyChain(
   const { v: _, ...stored } = orFail('keys/chain-file', `the keys for ${use} cannot be read`, () =>
     decode(bytes, chainSchema, MAX_CHAIN_BYTES),
   )
-  // Cap the lifetimes, because a stored key may last longer than the policy allows.
-  for (const key of stored.keys) key.expires = Math.min(key.expires, key.notBefore + policy.activeFor)
   return { ...empty, ...stored }
 }
 

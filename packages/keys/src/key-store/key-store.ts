@@ -1,6 +1,6 @@
 import { readdir, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
-import { AskeeError, bytesEqual, type Random } from '@askee/core'
+import { AskeeError, type Random } from '@askee/core'
 import type { DeviceKey } from '../device-key/device-key.ts'
 import {
   createFileIfAbsent,
@@ -8,7 +8,6 @@ import {
   eraseFile,
   readIfExists,
   replaceFile,
-  syncFolder,
   TEMPORARY_SUFFIX,
 } from '../files.ts'
 import { type Identity, identityFromSeed } from '../identity.ts'
@@ -30,13 +29,6 @@ export interface KeyStore {
   names(): Promise<string[]>
   /** Returns the named Ed25519 identity, creating it if missing. */
   identity(name: string): Promise<Identity>
-  /**
-   * Migrates a plaintext 32-byte seed that an earlier Askee version left at `rawSeedPath`. Stores the seed encrypted under
-   * `name`, verifies the stored copy and erases the plaintext file. Does nothing if the file is missing, and is safe to repeat
-   * after a crash.
-   * @throws AskeeError `keys/identity-file` if the file is not a seed, `keys/migration-conflict` if a different seed is stored
-   */
-  adopt(name: string, rawSeedPath: string): Promise<void>
 }
 
 /** An observer that the key store notifies before every change to one of its files, for rollback detection. */
@@ -130,24 +122,6 @@ export async function openKeyStore(init: KeyStoreInit): Promise<KeyStore> {
     },
     names: () => namesIn(directory),
     identity: async (name) => identityFromSeed(await secret(name, SEED_BYTES)),
-    async adopt(name, rawSeedPath) {
-      const raw = await readIfExists(rawSeedPath)
-      if (raw === undefined) return
-      if (raw.byteLength !== SEED_BYTES) {
-        throw new AskeeError(
-          'keys/identity-file',
-          `${rawSeedPath}: expected ${SEED_BYTES} bytes, found ${raw.byteLength}. Restore it from a backup; deleting it makes a new identity.`,
-        )
-      }
-      if (!bytesEqual(await create(name, raw), raw)) {
-        throw new AskeeError(
-          'keys/migration-conflict',
-          `"${name}" is already stored, and ${rawSeedPath} holds a different one. Move away the one you do not want.`,
-        )
-      }
-      await syncFolder(directory)
-      await eraseFile(rawSeedPath)
-    },
   }
 }
 

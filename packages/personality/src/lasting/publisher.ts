@@ -53,11 +53,11 @@ const stateSchema = z.object({
   fingerprint: z.string().nullable(),
   /** All that was published or found, so that it outlasts both the holders' absence and a loss of other files. */
   backup: backupSchema.optional(),
-  seenRules: z.object({ digest: z.string(), isDefault: z.boolean() }).nullable().default(null),
+  seenRules: z.object({ digest: z.string(), isDefault: z.boolean() }).nullable(),
   /** Until then an earlier version may exist that this node has not seen. It publishes at the interim address meanwhile. */
-  unseenUntil: z.number().default(0),
+  unseenUntil: z.number(),
   /** Versions up to this time were withdrawn by the user. */
-  withdrawnAt: z.number().default(0),
+  withdrawnAt: z.number(),
   /** The addresses in the last recovery code that was shown. */
   codeAddresses: z.array(z.string()).optional(),
 })
@@ -144,10 +144,8 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
 
   function readState(): State {
     const stored = file.read() ?? INITIAL
-    // Neither a lost file nor one without `backup` has the published content.
-    if (stored === 'damaged') return { ...INITIAL, unseenUntil: now() + LASTING_FRAGMENT_LIFETIME }
-    if (stored.backup !== undefined || stored.at === null) return stored
-    return { ...stored, unseenUntil: stored.at + LASTING_FRAGMENT_LIFETIME }
+    // A lost file had the published content.
+    return stored === 'damaged' ? { ...INITIAL, unseenUntil: now() + LASTING_FRAGMENT_LIFETIME } : stored
   }
 
   function save(change: Partial<State>): void {

@@ -22,7 +22,7 @@ export const behaviorFeature = defineFeature({
     markers,
     sentinel,
     {
-      // An earlier version, or a crash, may have left an alarm without its suspension.
+      // A crash may have left an alarm without its suspension.
       async start() {
         for (const { peer, alarm } of markers?.partners() ?? [])
           if (alarm !== null) suspectedProjects.suspend(peer)
