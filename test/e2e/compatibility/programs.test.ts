@@ -66,7 +66,10 @@ describe('programs of each release', () => {
     const volunteer = await mesh.start('volunteer', requester.addresses, [], main)
     await grantTestConsent(volunteer, requester, { ramMbMax: 4096, storageGbMax: 2 })
     await requester.client.createInvitation({ purpose: TEST_CONSENT_PURPOSE, kinds: ['scientific-compute'] })
-    await waitForCondition('peers', async () => (await requester.client.status()).peers.length > 0)
+    await waitForCondition(
+      'the volunteer is listed',
+      async () => (await requester.client.volunteers({})).matches > 0,
+    )
   })
   afterAll(() => mesh.stop())
 
