@@ -235,7 +235,7 @@ class ScriptState(unittest.TestCase):
 
 
 class NativeRun(unittest.TestCase):
-    def test_a_difference_is_reported_with_the_item_both_values_and_the_cause(self):
+    def test_a_difference_is_reported_with_the_item_and_both_values(self):
         script = """
             def total(n):
                 return {
@@ -253,7 +253,7 @@ class NativeRun(unittest.TestCase):
             [count, summary.partition(" That was")[0], error],
             ["5", "Compared 3 of 5 items with your own Python: 1 differed.", "ResultDiffers"],
         )
-        self.assertRegex(warning, r"item 4 \(100000\): result\['sum'\] is 704982704 .* 4999950000 .*np.int64")
+        self.assertRegex(warning, r"item 4 \(100000\): result\['sum'\] is 704982704 .* 4999950000 .*not known")
 
     def test_none_differs_from_a_value_and_is_not_compared_with_none(self):
         script = """
