@@ -253,7 +253,7 @@ class NativeRun(unittest.TestCase):
             [count, summary.partition(" That was")[0], error],
             ["5", "Compared 3 of 5 items with your own Python: 1 differed.", "ResultDiffers"],
         )
-        self.assertRegex(warning, r"item 4 \(100000\): result\['sum'\] is 704982704 .* 4999950000 .*not known")
+        self.assertRegex(warning, r"item 4 \(100000\): result\['sum'\] is 704982704 .* 4999950000 .*known")
 
     def test_none_differs_from_a_value_and_is_not_compared_with_none(self):
         script = """
