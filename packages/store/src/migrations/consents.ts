@@ -93,5 +93,5 @@ export const CONSENT_MIGRATIONS: readonly Migration[] = [
       CREATE TABLE put_back (one INTEGER PRIMARY KEY CHECK (one = 1)) STRICT;
     `,
   },
-  { version: 5, sql: '', convert: storeClauses },
+  { version: 5, convert: storeClauses },
 ]

@@ -82,13 +82,11 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
   {
     // Campaigns that ended under version 1 are stored like all others. The column `snapshot` is no longer read.
     version: 6,
-    sql: '',
     convert: splitSnapshots,
   },
   {
     // Configurations name their verification policy, tasks have a status, and older nodes have a deadline.
     version: 7,
-    sql: '',
     convert: upgradeRecords,
   },
   {
@@ -138,7 +136,6 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
     // A campaign may be a copy, whose id is not the digest of its manifest. Releases that would take it for its original must
     // refuse the journal, so the version rises although no table changes.
     version: 11,
-    sql: '',
   },
   {
     // What a start needs of an ended campaign, as JSON. NULL makes the next start derive it from the records, so a migration
@@ -161,7 +158,6 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
   {
     // Every node reads manifest extensions, and resumes only from agreed checkpoints.
     version: 14,
-    sql: '',
     convert: reopenUnverifiableTasks,
   },
 ]

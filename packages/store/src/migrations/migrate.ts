@@ -6,7 +6,7 @@ import { pathError } from '../errors.ts'
 export interface Migration {
   /** The migration's number. Numbers are consecutive and start at 1. */
   readonly version: number
-  readonly sql: string
+  readonly sql?: string
   /** Converts existing data. It runs after `sql`, in the same transaction. */
   readonly convert?: (database: Database) => void
 }
@@ -25,7 +25,7 @@ export function migrateDatabase(database: Database, path: string, migrations: re
   if (current === migrations.length) return
   database.transaction(() => {
     for (const { sql, convert } of migrations.slice(current)) {
-      database.exec(sql)
+      if (sql !== undefined) database.exec(sql)
       convert?.(database)
     }
     database.pragma(`user_version = ${migrations.length}`)
