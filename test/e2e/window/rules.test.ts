@@ -173,7 +173,7 @@ describe.skipIf(!isChromiumInstalled)(
         ]
         const quarters = Array.from({ length: 80 }, (_, index) => {
           const at = Math.ceil(now / HOUR) * HOUR - 22 * HOUR + index * 15 * MINUTE
-          const none = { at, worked: 0, paused: 0, waited: 0 }
+          const none = { at, worked: 0, paused: 0, waited: 0, reasons: {} }
           if (index < 32) return { ...none, worked: 15 * MINUTE }
           if (index < 36) return { ...none, paused: 15 * MINUTE }
           const code = index < 60 ? 'rules/hours' : index < 62 ? 'rules/processor-busy' : 'rules/user-active'
