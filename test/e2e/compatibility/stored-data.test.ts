@@ -91,7 +91,10 @@ class StoredData {
   }
 }
 
-/** Starts both agents, without a connection, and compares what they report with what the release reported. */
+/**
+ * Starts both agents, and compares what they report with what the release reported. They use their stored ports, so two runs of
+ * this file on one computer would find each other's agents, and raise an alarm.
+ */
 async function expectSameContent({ mesh, facts }: StoredData): Promise<[HostedAgent, HostedAgent]> {
   const [project, volunteer] = await Promise.all([mesh.host('project'), mesh.host('volunteer')])
   expect([project.node, volunteer.node]).toEqual([facts.project.node, facts.volunteer.node])

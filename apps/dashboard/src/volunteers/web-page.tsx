@@ -8,6 +8,7 @@ import { TextField } from '../components/controls.tsx'
 import { messages, requesterName } from '../i18n/index.ts'
 import { invitingMessages } from '../i18n/inviting.ts'
 import { usePicture } from '../project/content.tsx'
+import { desktop } from '../prompt/desktop.ts'
 
 /** Shows what an invitation's page begins with, which is also what a messenger shows for its link. */
 export function PagePreview(props: {
@@ -22,11 +23,15 @@ export function PagePreview(props: {
     <figure class="page-preview">
       <figcaption class="quiet small">
         {text.preview}{' '}
-        {invitation.page !== undefined && (
-          <a href={invitation.page} target="_blank" rel="noopener noreferrer">
-            {text.openPage}
-          </a>
-        )}
+        {invitation.page !== undefined &&
+          // The desktop app opens no other site, so the researcher gets the address to copy.
+          (desktop !== undefined ? (
+            <code>{invitation.page}</code>
+          ) : (
+            <a href={invitation.page} target="_blank" rel="noopener noreferrer">
+              {text.openPage}
+            </a>
+          ))}
       </figcaption>
       <div>
         {picture !== undefined && <img src={picture} alt="" />}
