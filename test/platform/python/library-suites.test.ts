@@ -21,7 +21,7 @@ const REASONS: Readonly<Record<string, RegExp>> = {
     /test_simple_pava|test_sparsetools\.py::test_upcast/,
   "chooses a ufunc's loop by the type code of np.intp": /TestRecurrence::\w+ TypeError: No loop matching/,
   'sees the native sys.maxsize or np.intp, and so tries a shape beyond 32 bits, which raises':
-    /test_big_indices|test_create_invalid_string_errors|too large to be indexed by int32/,
+    /test_big_indices|test_array_too_big|test_create_invalid_string_errors|too large to be indexed by int32/,
 }
 
 const folder = mkdtempDisposableSync(join(tmpdir(), 'askee-suites-'))

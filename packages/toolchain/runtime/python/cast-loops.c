@@ -1,5 +1,15 @@
 /* Checks the casts to the narrow type, and casts floats to integers as x86-64 does. */
 
+/* `argmax(out=…)` casts the old content of its output to the narrow type, and then overwrites it. */
+static int is_casting_output;
+
+WRAP(Object *, _PyArray_ArgMinMaxCommon, Array *array, int axis, Array *out, int keeps_dimensions, unsigned char is_max) {
+  is_casting_output = out && array->descr->kind != 'O';
+  Object *result = __real__PyArray_ArgMinMaxCommon(array, axis, out, keeps_dimensions, is_max);
+  is_casting_output = 0;
+  return result;
+}
+
 /* The flag of casting="same_value", for which NumPy's own loops check each item. */
 enum { SAME_VALUE = 1 };
 
@@ -16,7 +26,7 @@ enum { SAME_VALUE = 1 };
       are_valid &= is_valid;                                                                    \
       __builtin_memcpy(to + i * to_by, &(Target){converted}, sizeof(Target));                   \
     }                                                                                           \
-    return are_valid ? 0 : raise_narrow_overflow();                                             \
+    return are_valid || is_casting_output ? 0 : raise_narrow_overflow();                        \
   }
 
 /* NumPy has four loops for each pair of types. `size` is that of a source item, of which a complex one has two Sources. */

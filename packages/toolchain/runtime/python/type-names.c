@@ -5,6 +5,11 @@ WRAP(int, PyArray_TypestrConvert, int size, int kind) {
   return number == LONG ? INT : number == ULONG ? UINT : number;
 }
 
+/* NumPy's hash of an int assumes that Python's hashes are wider. Equal numbers must have equal hashes. */
+int32_t long_arrtype_hash(Object *), ulong_arrtype_hash(Object *);
+int32_t __wrap_int_arrtype_hash(Object *scalar) { return long_arrtype_hash(scalar); }
+int32_t __wrap_uint_arrtype_hash(Object *scalar) { return ulong_arrtype_hash(scalar); }
+
 /* Every NumPy reads this as int32. Here it keeps an array narrow when it is pickled. */
 static const char PICKLED_NARROW_NAME[] = "i04";
 
