@@ -9,7 +9,7 @@ import { instrument, withoutLargePackages } from '@askee/wasm'
 const LIMITS = { fuel: (10n ** 14n) as Fuel, memoryBytes: 2 ** 30, outputBytes: 2 ** 20, wallTime: 600_000 }
 
 /** A result's checksum, and CPU seconds. */
-type Timing = readonly [value: number, seconds: number]
+export type Timing = readonly [value: number, seconds: number]
 export type Run = (...args: string[]) => Promise<Timing>
 
 /**

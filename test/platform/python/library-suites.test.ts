@@ -1,10 +1,12 @@
-/** The libraries' own tests, with the 64-bit integers and with the runtime's wheel as it is. */
+/** The libraries' own tests, with the 64-bit integers and with the runtime of the released version. */
+import { execFileSync } from 'node:child_process'
 import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { findRuntime } from '@askee/jobs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { listRuntimeContents } from '../../../packages/jobs/src/python/runtime.ts'
+import { buildReleasedVersion } from '../../fixtures/released.ts'
 import { SUITES } from './library-suite-files.ts'
 import { installSuite, prepareRoot, runSuite, type TestOutcome } from './library-suites.ts'
 
@@ -26,13 +28,15 @@ const REASONS: Readonly<Record<string, RegExp>> = {
 
 const folder = mkdtempDisposableSync(join(tmpdir(), 'askee-suites-'))
 const root = folder.path
-let modules: { edited: string; wheel: string }
+let modules: { edited: string; released: string }
 let versions: Readonly<Record<string, string>>
 
 beforeAll(async () => {
   const runtime = await findRuntime(undefined, { emit: () => {}, root: '.', usesStdio: false })
   const archive = runtime.library[0]!.source
-  modules = { edited: runtime.module, wheel: join(dirname(archive), 'python-snapshot.wasm') }
+  const { main } = await buildReleasedVersion()
+  const released = JSON.parse(`${execFileSync(process.execPath, [main, 'runtime', '--json'])}`).path
+  modules = { edited: runtime.module, released }
   versions = (await listRuntimeContents(runtime)).packages
   prepareRoot(root, archive)
 })
@@ -52,7 +56,7 @@ it.each(Object.entries(SUITES))(
       library,
       files: failedFiles,
       only,
-      module: modules.wheel,
+      module: modules.released,
       isEdited: false,
     })
     const newFailures = only
