@@ -130,7 +130,7 @@ describe('legal hold', () => {
     database.exec('CREATE TABLE audit_holds (subject TEXT PRIMARY KEY, idx INTEGER NOT NULL)')
     database.prepare('INSERT INTO audit_holds VALUES (?, 2), (?, -1)').run(c1, c2)
     database.exec('DROP TABLE audit_legal_holds; DROP TABLE audit_former')
-    const numbered = AUDIT_MIGRATIONS.find(({ sql }) => sql.includes('TABLE audit_legal_holds'))
+    const numbered = AUDIT_MIGRATIONS.find(({ sql }) => sql?.includes('TABLE audit_legal_holds'))
     database.exec(numbered?.sql as string)
     const numbers = (tag: unknown) =>
       database.prepare('SELECT held, released FROM audit_legal_holds WHERE subject = ?').all(tag)

@@ -226,7 +226,7 @@ describe('the revocation store', () => {
       .run(volunteer.id, own.claims.id, NOW + HOUR, own.certificate)
     database.prepare('INSERT INTO epochs VALUES (?, 3, ?)').run(unrelatedIdentity.id, 'x')
     for (const { version, sql } of CONSENT_MIGRATIONS.slice(3)) {
-      database.exec(sql)
+      database.exec(sql ?? '')
       database.pragma(`user_version = ${version}`)
     }
     const book = createRevocationStore({ database, clock: new VirtualTime(NOW) })
