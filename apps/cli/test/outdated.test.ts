@@ -18,7 +18,7 @@ it('OPS-7 a job is not sent to an agent older than 0.7.0', async () => {
   expect(agent.requests).toEqual([])
 })
 
-it('OPS-7 a Python package older than 0.7.0 is told to update', async () => {
+it('OPS-7 a Python package older than 0.7.0 gets a message to update', async () => {
   const { agent, run, at } = await createResearcherFixture({ a: '1', '.askee/askee/_guest.py': '' })
   const before = process.cwd()
   process.chdir(at('.'))

@@ -8,7 +8,7 @@ import { type Emit, note } from '../events.ts'
 import { instrumentForThisMachine } from '../program/prepare.ts'
 import { executeOnce } from './executor.ts'
 
-/** The user is told of a second run that takes longer. */
+/** A second run that takes longer is announced. */
 const LONG_RUN_MS = 5000
 const MAX_LINES = 20
 /** The functions with which the C library starts a program, and with which the checks of `long` end it. */
