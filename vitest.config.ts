@@ -17,7 +17,7 @@ const SOAK = ['test/soak/**/*.test.ts']
 /** Files that measure tasks. Tasks run at idle priority, so at most two of these files run at a time. */
 const TASKS = [
   'packages/{sandbox,wasi}/test/**/*.test.ts',
-  'packages/compute/test/{disputes,processor-share,saved-tasks}.test.ts',
+  'packages/requester/test/cluster/{disputes,processor-share,saved-tasks}.test.ts',
   'packages/worker/test/retracing.test.ts',
 ]
 /** Files that use `vi.mock`, and so cannot share loaded modules with other files. */
@@ -28,7 +28,7 @@ const MOCKING = globSync(UNIT, { cwd: import.meta.dirname })
 const ISOLATED = [
   ...MOCKING,
   'packages/keys/test/{device-key,no-keychain}.test.ts',
-  'packages/compute/test/module-thread.test.ts',
+  'packages/requester/test/cluster/module-thread.test.ts',
 ]
 /**
  * Long end-to-end files that mostly wait, and so run six at a time, except at full size. Add a file only if its processes

@@ -25,8 +25,8 @@ const checksRust = canCheck(
   hasClippy,
   'Rust, because cargo or its clippy is missing',
 )
-// Most tests of these three packages are in `compute`.
-const checksCompute = hasChanged(/^packages\/(compute-protocol|requester|worker)\//)
+// Most tests of these two packages are in `requester`.
+const checksCluster = hasChanged(/^packages\/(compute-protocol|worker)\//)
 
 if (checksPython) lintPython()
 exitOnFailure(await runTurbo(['lint', '--filter=//']))
@@ -35,8 +35,8 @@ runNode(['scripts/build.ts', '--quiet'], { ASKEE_NATIVE: 'skip' })
 exitOnFailure(await runTurbo(['typecheck', '--filter=//']))
 if (checksRust) await testRust()
 if (checksPython) runNode(['node_modules/vitest/vitest.mjs', 'run', '--project=unit*', 'python'])
-const compute = checksCompute ? ['--filter=@askee/compute'] : []
-exitOnFailure(await runTurbo(['test', `--filter=[${base}]`, ...compute]))
+const cluster = checksCluster ? ['--filter=@askee/requester'] : []
+exitOnFailure(await runTurbo(['test', `--filter=[${base}]`, ...cluster]))
 
 console.log(`Only the tests of the packages changed since ${base} have run. npm test covers the others.`)
 for (const part of unchecked) console.log(`NOT CHECKED: ${part}.`)

@@ -10,7 +10,7 @@ const NODE_PACKAGES = manifestOf('apps/cli').optionalDependencies ?? {}
  */
 export const PLATFORM_DEPENDENCIES: Readonly<Record<string, string>> = {
   ...NODE_PACKAGES,
-  ...manifestOf('packages/profile').optionalDependencies,
+  ...manifestOf('packages/idle').optionalDependencies,
   ...manifestOf('node_modules/node-datachannel').optionalDependencies,
   '@napi-rs/keyring': manifestOf('packages/keys').dependencies?.['@napi-rs/keyring'] ?? '',
 }

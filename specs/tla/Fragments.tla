@@ -1,5 +1,5 @@
 ------------------------------ MODULE Fragments ------------------------------
-\* One fragment of a personality and the nodes that store it: packages/fragments. Every version is signed, so versions
+\* One fragment of a personality and the nodes that store it: packages/personality. Every version is signed, so versions
 \* cannot be forged.
 EXTENDS Naturals, FiniteSets
 

@@ -1,6 +1,6 @@
 ------------------------------ MODULE Governor ------------------------------
 \* Whether a machine works: the user's override, objections from other sources, and their effect on tasks. The actions
-\* are named after the events in packages/governor/src/state.ts. Begin, End and Kill belong to the worker.
+\* are named after the events in packages/idle/src/governor/state.ts. Begin, End and Kill belong to the worker.
 EXTENDS Naturals
 
 CONSTANTS

@@ -1,9 +1,9 @@
 import { randomInt } from 'node:crypto'
-import type { AssuranceMode } from '@askee/compute'
 import { benchmarkSize } from '@askee/core/testing'
 import { HOUR, MINUTE } from '@askee/core/units'
+import type { AssuranceMode } from '@askee/requester'
 import { type MeshInit, simulateRealMesh } from '@askee/simulator'
-import { measureBoincErrorRate } from '../../packages/compute/bench/adaptive.ts'
+import { measureBoincErrorRate } from '../../packages/requester/bench/adaptive.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 const FAULTS = ['colluder', 'coalition'] as const

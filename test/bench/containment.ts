@@ -1,5 +1,5 @@
 /** M-5 and M-6: how long a sandboxed task takes to start, to freeze after user input, and to end after its agent is killed. */
-import { isXvfbInstalled } from '@askee/freezer/testing'
+import { isXvfbInstalled } from '@askee/idle/freezer/testing'
 import { measureExitDelays, type ProcessExitDelays } from '../../packages/sandbox/bench/death.ts'
 import { measureFreezeTimes, type Quantiles } from '../../packages/sandbox/bench/freeze.ts'
 import { measureInputFreezeLatency } from '../../packages/sandbox/bench/input.ts'

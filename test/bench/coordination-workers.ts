@@ -1,7 +1,7 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import type { Mesh } from '@askee/core'
-import { startWorkers } from '../../packages/compute/bench/coordination.ts'
+import { startWorkers } from '../../packages/requester/bench/coordination.ts'
 import { libp2pMeshFactory } from './libp2p-factory.ts'
 import { withEncryptedSessions } from './sealed-factory.ts'
 

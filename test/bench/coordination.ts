@@ -3,8 +3,8 @@ import {
   CHEATING_SCENARIOS,
   measureReplication,
   REPLICATION_POLICIES,
-} from '../../packages/compute/bench/adaptive.ts'
-import { measureCoordination } from '../../packages/compute/bench/coordination.ts'
+} from '../../packages/requester/bench/adaptive.ts'
+import { measureCoordination } from '../../packages/requester/bench/coordination.ts'
 import { forkWorkers } from './coordination-workers.ts'
 import { libp2pMeshFactory } from './libp2p-factory.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto'
-import type { AssuranceMode } from '@askee/compute'
 import { benchmarkSize } from '@askee/core/testing'
 import { DAY, HOUR, MIB, MINUTE } from '@askee/core/units'
+import type { AssuranceMode } from '@askee/requester'
 import { type Cheat, CLAIM_CHEATS } from '../../packages/simulator/src/mesh/cheating.ts'
 import type { JobEnd } from '../../packages/simulator/src/mesh/requester.ts'
 import { runScenario } from '../../packages/simulator/src/mesh/scenario.ts'

@@ -14,7 +14,7 @@ import { systemRandom } from '@askee/core'
 import { invite } from '../../apps/cli/src/simulate/design/steps/consent.ts'
 import { NO_OPERATION, submitTask } from '../../apps/cli/src/simulate/design/tasks.ts'
 import type { Machine } from '../../apps/cli/src/simulate/design/testbed.ts'
-import { estimateSlowdown } from '../../packages/scenarios/src/interference/statistics.ts'
+import { estimateSlowdown } from '../../packages/simulator/src/scenarios/interference/statistics.ts'
 
 /** Long enough for an idle agent to release its memory. */
 const IDLE_MS = 35_000

@@ -1,6 +1,6 @@
 import { silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { createLibp2pMesh } from '@askee/network'
-import type { MeshFactory } from '../../packages/compute/bench/coordination.ts'
+import type { MeshFactory } from '../../packages/requester/bench/coordination.ts'
 
 /** Real libp2p nodes over TCP loopback. They connect to `bootstrap`, or else to the first node. */
 export function libp2pMeshFactory(bootstrap: readonly string[] = []): MeshFactory {

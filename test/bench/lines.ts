@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { benchmarkSize } from '@askee/core/testing'
-import { isXvfbInstalled, openTestDisplay, type TestDisplay } from '@askee/freezer/testing'
+import { isXvfbInstalled, openTestDisplay, type TestDisplay } from '@askee/idle/freezer/testing'
 import { raiseNestedSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 import { type Household, withHousehold } from '../fixtures/internet/lines/household.ts'
 import {

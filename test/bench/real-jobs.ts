@@ -3,9 +3,9 @@
  * WfCommons project publishes as WfInstances; `source` names each record.
  */
 import { readFileSync } from 'node:fs'
-import type { AssuranceMode } from '@askee/compute'
 import { benchmarkSize } from '@askee/core/testing'
 import { HOUR, MIB, SECOND } from '@askee/core/units'
+import type { AssuranceMode } from '@askee/requester'
 import { runScenario } from '../../packages/simulator/src/mesh/scenario.ts'
 import { simpleDuration } from '../fuzz/cost.ts'
 import type { BenchmarkReport, BenchmarkResult, ProgressLogger } from './measure.ts'

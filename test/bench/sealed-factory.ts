@@ -5,7 +5,7 @@ import { type Mesh, silentLogger, systemClock, systemRandom, systemTimers } from
 import { overrideMethods } from '@askee/core/testing'
 import { createKeyTopicRules, openKeyStore, openSoftwareDeviceKey } from '@askee/keys'
 import { createNodeKeyService } from '../../apps/agent/src/features/keys/service.ts'
-import type { MeshFactory } from '../../packages/compute/bench/coordination.ts'
+import type { MeshFactory } from '../../packages/requester/bench/coordination.ts'
 
 /**
  * Gives each node that `factory` creates its own keys, so that requester and worker use encrypted sessions, as real agents do.

@@ -1,5 +1,5 @@
 import { benchmarkSize } from '@askee/core/testing'
-import { runSharedCrowd } from '../../packages/compute/test/support/shared-crowd.ts'
+import { runSharedCrowd } from '../../packages/requester/test/cluster/support/shared-crowd.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 const CHUNKS = 4

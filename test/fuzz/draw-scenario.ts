@@ -1,6 +1,6 @@
-import type { AssuranceMode } from '@askee/compute'
 import type { Milliseconds } from '@askee/core'
 import { GIB, HOUR, MIB, MINUTE, SECOND } from '@askee/core/units'
+import type { AssuranceMode } from '@askee/requester'
 import { type Cheat, CLAIM_CHEATS, RENAMING_CHEATS } from '../../packages/simulator/src/mesh/cheating.ts'
 import type { Fault, Scenario } from '../../packages/simulator/src/mesh/scenario.ts'
 import { SeededRandom } from '../../packages/simulator/src/shared/random.ts'

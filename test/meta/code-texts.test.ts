@@ -1,5 +1,5 @@
 import type { JobWaitsView, ReasonCode, StateReasonView } from '@askee/client'
-import type { RuleReasonCode, RuleWarningCode } from '@askee/governor/rules'
+import type { RuleReasonCode, RuleWarningCode } from '@askee/idle/governor/rules'
 import type { ZoneChangeCause } from '@askee/trust'
 import { expect, it } from 'vitest'
 import { getMessages } from '../../apps/dashboard/src/i18n/all.ts'

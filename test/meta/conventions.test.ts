@@ -13,16 +13,16 @@ const REAL_TIME = [
   'packages/build-tools/',
   'packages/core/src/adapters/',
   'packages/sandbox/src/browser/',
-  'packages/scenarios/src/foreground/',
-  'packages/scenarios/src/interference/',
-  'packages/scenarios/src/revoke/',
+  'packages/simulator/src/scenarios/foreground/',
+  'packages/simulator/src/scenarios/interference/',
+  'packages/simulator/src/scenarios/revoke/',
   'packages/fleet/src/connection.ts',
 ]
 
 const files = listProjectFiles().filter((file) => existsSync(file))
 const code = files.filter((file) => /\.(ts|tsx|rs|js|mjs)$/.test(file))
 const packageSources = code.filter(
-  (file) => /^packages\/[\w-]+\/src\//.test(file) && !/\/src\/testing\//.test(file),
+  (file) => /^packages\/[\w-]+\/src\//.test(file) && !/\/testing\//.test(file),
 )
 
 /** A file's code without its comments. */

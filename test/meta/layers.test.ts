@@ -103,7 +103,7 @@ describe('the architecture layers', () => {
 
   it('CLI-1 let the command line load only a few small packages before it knows which command to run', () => {
     const light =
-      /^@askee\/(core|core\/(text|units)|client|agent\/version|consent\/terms|dashboard\/english|data-directory\/layout|governor\/rules|jobs|manual\/files|projects\/(content|page-address|rating)|toolchain\/(cache|wheel)|simulator\/faults|updates\/install)$/
+      /^@askee\/(core|core\/(text|units)|client|agent\/version|consent\/terms|dashboard\/english|data-directory\/layout|idle\/governor\/rules|jobs|manual\/files|projects\/(content|page-address|rating)|toolchain\/(cache|wheel)|simulator\/faults|updates\/install)$/
     const loaders = readFileSync('apps/cli/src/command-loaders.ts', 'utf8')
     const found = new Set([
       ...Array.from(loaders.matchAll(/import\('(.+?)'\)/g), ([, path = '']) => join('apps/cli/src', path)),
@@ -115,7 +115,9 @@ describe('the architecture layers', () => {
     ])
     const heavy: string[] = []
     for (const file of found) {
-      const imports = readFileSync(file, 'utf8').matchAll(/^(?:import|export|\}) (?!type)[^'\n]*'([^']+)'$/gm)
+      const imports = readFileSync(file, 'utf8').matchAll(
+        /^(?:import|export) (?!type)[\w\s*,{}]*'([^']+)'$/gm,
+      )
       for (const [, name = ''] of imports) {
         if (name.startsWith('.')) found.add(join(file, '..', name))
         else if (name.startsWith('@askee/') && !light.test(name)) heavy.push(`${file} imports ${name}`)

@@ -13,8 +13,9 @@ export default defineConfig({
   root: ROOT,
   test: {
     include: [
-      'packages/{requester,consent}/test/**/*.test.ts',
-      'packages/compute/test/{admission,admitted-work,cancel,campaign,checkpoints,claims,provisional,sites}*.test.ts',
+      'packages/consent/test/**/*.test.ts',
+      'packages/requester/test/*.test.ts',
+      'packages/requester/test/cluster/{admission,admitted-work,cancel,campaign,checkpoints,claims,provisional,sites}*.test.ts',
     ],
     globalSetup: 'test/runner/memory-disk.ts',
     setupFiles: ['test/runner/setup.ts', 'test/mutation/setup.ts'],

@@ -1,4 +1,3 @@
-import type { Requester, Worker } from '@askee/compute'
 import { createFeatures, errorCode, type Mesh, type NodeId, startAll, toFileError } from '@askee/core'
 import {
   type AgentPaths,
@@ -8,6 +7,8 @@ import {
   upgradeDataDirectory,
 } from '@askee/data-directory'
 import { type LeaderLease, openLeaderLease, startWithRepair } from '@askee/recovery/node'
+import type { Requester } from '@askee/requester'
+import type { Worker } from '@askee/worker'
 import { FEATURES } from './features.ts'
 import { createControlServer } from './http/server.ts'
 import { createBallastService, refillBallast, releaseBallast } from './runtime/ballast.ts'

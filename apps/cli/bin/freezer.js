@@ -1,4 +1,4 @@
-// Watches for user input and freezes tasks: see packages/freezer.
+// Watches for user input and freezes tasks: see packages/idle/src/freezer.
 import { run } from './bundle.js'
 
-await run('packages/freezer/src/process/main.ts')
+await run('packages/idle/src/freezer/process/main.ts')

@@ -5,7 +5,7 @@ import {
   MAX_PROJECT_FRAGMENT_BYTES,
   MAX_PROJECT_LASTING_BYTES,
   MAX_STORED_FRAGMENT_BYTES,
-} from '@askee/fragments'
+} from '@askee/personality/fragments'
 import { expect, it } from 'vitest'
 import researcher from '../../dashboard/src/i18n/en/researcher.json' with { type: 'json' }
 import tray from '../../dashboard/src/i18n/en/tray.json' with { type: 'json' }

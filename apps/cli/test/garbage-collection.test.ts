@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process'
-import { releaseIdleMemory } from '@askee/profile'
+import { releaseIdleMemory } from '@askee/idle/profile'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { followAgentLoad } from '../src/garbage-collection.ts'
 
-vi.mock('@askee/profile', () => ({ releaseIdleMemory: vi.fn() }))
+vi.mock('@askee/idle/profile', () => ({ releaseIdleMemory: vi.fn() }))
 
 it('M-13 frees a module that an idle agent drops after its compaction, and then stops collecting', async () => {
   onTestFinished(() => void vi.restoreAllMocks())

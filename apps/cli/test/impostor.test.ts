@@ -1,6 +1,6 @@
 import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { simulateImpostors } from '../../../packages/scenarios/src/impostor/scenario.ts'
+import { simulateImpostors } from '../../../packages/simulator/src/scenarios/impostor/scenario.ts'
 import { formatImpostorReport } from '../src/simulate/impostor-report.ts'
 
 describe('the impostor scenario', () => {

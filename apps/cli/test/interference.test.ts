@@ -3,23 +3,23 @@ import { describe, expect, it } from 'vitest'
 import {
   FOREGROUND_WORKLOADS,
   type ForegroundWorkload,
-} from '../../../packages/scenarios/src/foreground/workloads.ts'
+} from '../../../packages/simulator/src/scenarios/foreground/workloads.ts'
 import {
   INTERFERENCE_CONDITIONS,
   type InterferenceCondition,
-} from '../../../packages/scenarios/src/interference/conditions.ts'
+} from '../../../packages/simulator/src/scenarios/interference/conditions.ts'
 import {
   chooseLeastCertain,
   judgeInterference,
   listUndecided,
   type MeasurementRound,
-} from '../../../packages/scenarios/src/interference/report.ts'
+} from '../../../packages/simulator/src/scenarios/interference/report.ts'
 import {
   estimateP99Slowdown,
   estimateSlowdown,
   judgeSlowdown,
   median,
-} from '../../../packages/scenarios/src/interference/statistics.ts'
+} from '../../../packages/simulator/src/scenarios/interference/statistics.ts'
 import { formatInterference } from '../src/commands/doctor/interference.ts'
 
 const ROUNDS = 20

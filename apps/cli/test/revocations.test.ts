@@ -3,7 +3,7 @@ import {
   judgeRevocations,
   quantiles,
   type RevocationRound,
-} from '../../../packages/scenarios/src/revoke/report.ts'
+} from '../../../packages/simulator/src/scenarios/revoke/report.ts'
 import { formatRevocationReport } from '../src/simulate/revocation-report.ts'
 
 const ROUND: RevocationRound = {

@@ -1,6 +1,6 @@
 import type { CampaignView } from '@askee/client'
-import type { EnginePolicy } from '@askee/compute'
 import type { Fuel } from '@askee/core'
+import type { EnginePolicy } from '@askee/requester'
 import { describe, expect, it } from 'vitest'
 import { formatReport } from '../src/simulate/report.ts'
 import {

@@ -1,4 +1,4 @@
-import { MINUTES_PER_DAY, MINUTES_PER_HOUR, MINUTES_PER_WEEK } from '@askee/governor/rules'
+import { MINUTES_PER_DAY, MINUTES_PER_HOUR, MINUTES_PER_WEEK } from '@askee/idle/governor/rules'
 import { expect, it } from 'vitest'
 import { classifyHourCoverage, setHoursInRectangle } from '../src/components/hours.ts'
 

@@ -1,4 +1,4 @@
-import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
+import { FACTORS_PROOF_FEATURE } from './proofs/index.ts'
 
 /** The oldest release that this one works with. */
 export const OLDEST_PEER_VERSION = '0.7.0'

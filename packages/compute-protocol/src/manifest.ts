@@ -10,13 +10,13 @@ import {
 } from '@askee/core'
 import { HOUR } from '@askee/core/units'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
-import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
 import { MAX_OUTPUT_BYTES, MAX_SHARED_BYTES } from '@askee/sandbox'
 import { z } from 'zod'
 import type { EnginePolicy } from './engine-policy.ts'
 import { MAX_FEATURE_LENGTH, MAX_FEATURES, missingFeatures, type ProtocolFeature } from './features.ts'
 import { boundedBytesField, digestField, fixedLengthBytesField, fuelField, nodeIdField } from './fields.ts'
 import { BASELINE_MAX_OUTPUT_BYTES } from './names.ts'
+import { FACTORS_PROOF_FEATURE } from './proofs/index.ts'
 
 const MAX_CACHED_MANIFESTS = 64
 const DOMAIN = 'askee/campaign/1'

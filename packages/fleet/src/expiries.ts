@@ -1,8 +1,9 @@
 /** What expires in the folder of a fleet or an authority, as sentences with the remedy. */
-import { listCurrentCertificates, readAuthorityValidity } from '@askee/authority'
+
 import { formatExpiry, isNearExpiry, noticePeriodOf, type Validity } from '@askee/client/renewal'
 import { shellQuote, type Timestamp } from '@askee/core'
 import { DAY } from '@askee/core/units'
+import { listCurrentCertificates, readAuthorityValidity } from './authority/index.ts'
 import { listJoinCodes, openFleetFolder, readJoinCodeCreation } from './folder.ts'
 import { readLinkManifest } from './policy-projects.ts'
 

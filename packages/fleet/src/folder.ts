@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { type AuthorityInit, initAuthority, withAuthorityKeys } from '@askee/authority'
 import {
   AskeeError,
   errorCode,
@@ -20,6 +19,7 @@ import { HOUR } from '@askee/core/units'
 import type { Identity } from '@askee/keys'
 import { writeDurably } from '@askee/store'
 import { z } from 'zod'
+import { type AuthorityInit, initAuthority, withAuthorityKeys } from './authority/index.ts'
 import { type FleetDismissal, signDismissals, verifyDismissals } from './dismissals.ts'
 import {
   encodeJoinCode,

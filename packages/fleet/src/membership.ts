@@ -16,7 +16,12 @@ import {
 import { decodeText } from '@askee/core/text'
 import { HOUR } from '@askee/core/units'
 import { markAsCloned, type NodeContext, openStateFile } from '@askee/data-directory'
-import { formatRulesFile, type GovernorReasonCode, parseRulesFile, type Rules } from '@askee/governor/rules'
+import {
+  formatRulesFile,
+  type GovernorReasonCode,
+  parseRulesFile,
+  type Rules,
+} from '@askee/idle/governor/rules'
 import { z } from 'zod'
 import { callFleetServer } from './connection.ts'
 import { isDismissed, type ProjectAlarm, verifyDismissals } from './dismissals.ts'

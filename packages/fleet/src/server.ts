@@ -1,13 +1,5 @@
 import type { TLSSocket } from 'node:tls'
 import {
-  type AuthorityInit,
-  openAuthority,
-  readAuthorityValidity,
-  renewIntermediate,
-  type UnlockedAuthority,
-  verifyIssuedCertificate,
-} from '@askee/authority'
-import {
   AskeeError,
   errorText,
   fileErrorReason,
@@ -21,6 +13,14 @@ import { DAY, HOUR } from '@askee/core/units'
 import { type Identity, readDocumentSigner } from '@askee/keys'
 import { createCertificateRequest, identityToPem, toPem } from '@askee/keys/authority'
 import fastify, { type FastifyReply } from 'fastify'
+import {
+  type AuthorityInit,
+  openAuthority,
+  readAuthorityValidity,
+  renewIntermediate,
+  type UnlockedAuthority,
+  verifyIssuedCertificate,
+} from './authority/index.ts'
 import {
   certificateRequestSchema,
   codeCheckSchema,

@@ -1,11 +1,11 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { initAuthority, openAuthority } from '@askee/authority'
 import { systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { createCertificateRequest } from '@askee/keys/authority'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { initAuthority, openAuthority } from '../src/authority/index.ts'
 import { parseFleetRoot, verifyFleetCertificate } from '../src/member-certificate.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-member-'))

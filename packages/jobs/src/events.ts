@@ -1,5 +1,5 @@
 import type { Phrase } from '@askee/client'
-import type { CampaignOverview } from '@askee/compute'
+import type { CampaignOverview } from '@askee/requester'
 import type { ProgramOutput } from '@askee/wasi'
 import type { FailureAdviceContext } from './campaign/advice.ts'
 import { withFlags } from './phrase.ts'

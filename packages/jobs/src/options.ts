@@ -1,6 +1,6 @@
 import type { AdmissionModeView } from '@askee/client'
-import type { AssuranceMode, EnginePolicy } from '@askee/compute'
 import type { Milliseconds } from '@askee/core'
+import type { AssuranceMode, EnginePolicy } from '@askee/requester'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import type { LimitOptions } from './campaign/limits.ts'
 import type { CampaignTermsOptions } from './campaign/terms.ts'

@@ -1,4 +1,4 @@
-import { DEFAULT_RULES, listWiderRules, type Rules } from '@askee/governor/rules'
+import { DEFAULT_RULES, listWiderRules, type Rules } from '@askee/idle/governor/rules'
 import { describe, expect, it } from 'vitest'
 import {
   EMPTY_BACKUP,

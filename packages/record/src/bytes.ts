@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
-import type { StoredBytes } from '@askee/compute'
 import { AskeeError, type Digest } from '@askee/core'
 import { MIB } from '@askee/core/units'
+import type { StoredBytes } from '@askee/requester'
 
 export type { StoredBytes }
 export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>

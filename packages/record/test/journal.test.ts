@@ -1,21 +1,25 @@
 /** Records of what a real requester has stored. */
 import { createReadStream } from 'node:fs'
-import type { Requester } from '@askee/compute'
 import { type CampaignId, digestOf } from '@askee/core'
+import type { Requester } from '@askee/requester'
 import { JOURNAL_MIGRATIONS } from '@askee/store'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from '../../compute/test/support/cluster.ts'
+import {
+  Cluster,
+  createCampaignSpec,
+  TEST_PERMISSIONS,
+} from '../../requester/test/cluster/support/cluster.ts'
 import {
   createCheatingTask,
   createFunctionExecutor,
   honestTask,
   neverEndingTask,
-} from '../../compute/test/support/function-executor.ts'
+} from '../../requester/test/cluster/support/function-executor.ts'
 import {
   STEP_CPU_TIME_MS,
   STEP_FUEL,
   SteppingExecutor,
-} from '../../compute/test/support/stepping-executor.ts'
+} from '../../requester/test/cluster/support/stepping-executor.ts'
 import { saveRecord, verifyRecord, writeRecord } from '../src/index.ts'
 import { Bench, type Files, linesOf, PORTS, reseal, unpack, withLines } from './support.ts'
 

@@ -2,7 +2,6 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import type { CampaignEvidence, TaskEvidence } from '@askee/compute'
 import { signReceipts } from '@askee/compute-protocol/documents'
 import { type SignedManifest, signManifest } from '@askee/compute-protocol/manifest'
 import {
@@ -16,6 +15,7 @@ import {
 } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
+import type { CampaignEvidence, TaskEvidence } from '@askee/requester'
 import { chooseExecutor, type Executor, type TaskResult } from '@askee/sandbox'
 import { encodeProgramInput, prepareTask } from '@askee/wasi'
 import { instrument } from '@askee/wasm'

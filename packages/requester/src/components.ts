@@ -1,11 +1,11 @@
+import type { Prover } from '@askee/compute-protocol/proofs'
 import type { RevocationNotifier, TaskKind, TokenVerifier } from '@askee/consent'
 import type { BlockStore, Clock, Digest, Logger, Mesh, NodeId, Random, Timers, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import type { Prover } from '@askee/proofs'
-import type { Router } from '@askee/routing'
 import type { Executor } from '@askee/sandbox'
 import type { DatabaseEncryptionOptions, openDatabase } from '@askee/store'
 import type { CampaignTrustStore } from '@askee/trust'
+import type { Router } from '@askee/trust/routing'
 import type { PersonalityClaim } from './api/admission.ts'
 import type { ReputationSource } from './volunteers/reputation.ts'
 

@@ -9,8 +9,8 @@ import {
   ListenerSet,
   type NodeId,
 } from '@askee/core'
-import { createRouter, type Router } from '@askee/routing'
 import { closeWhenSynced } from '@askee/store'
+import { createRouter, type Router } from '@askee/trust/routing'
 import { isPrivate, modeOf } from './admission/campaign-access.ts'
 import { AdmissionRegistry } from './admission/registry.ts'
 import type {

@@ -1,7 +1,7 @@
 import type { SignedManifest } from '@askee/compute-protocol/manifest'
 import { silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
-import { createRouter } from '@askee/routing'
 import { JOURNAL_MIGRATIONS, openDatabase } from '@askee/store'
+import { createRouter } from '@askee/trust/routing'
 import { expect, it } from 'vitest'
 import { createCampaign } from '../src/campaigns/campaign.ts'
 import { CoordinatorLoop } from '../src/campaigns/loop.ts'

@@ -1,5 +1,5 @@
 import type { NodeId } from '@askee/core'
-import type { FailureStreak } from '@askee/routing'
+import type { FailureStreak } from '@askee/trust/routing'
 import { describe, expect, it } from 'vitest'
 import { CoordinatorDriver } from './support/coordinator-driver.ts'
 

@@ -1,7 +1,7 @@
 import { cpus } from 'node:os'
 import { benchmarkSize } from '@askee/core/testing'
-import { createFreezer, type Freezer } from '@askee/freezer'
-import { openTestDisplay, type TestDisplay } from '@askee/freezer/testing'
+import { createFreezer, type Freezer } from '@askee/idle/freezer'
+import { openTestDisplay, type TestDisplay } from '@askee/idle/freezer/testing'
 import {
   createNativeExecutor,
   createPortableExecutor,

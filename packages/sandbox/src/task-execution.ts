@@ -7,7 +7,7 @@ import {
   type Logger,
   type Timers,
 } from '@askee/core'
-import type { Freezer } from '@askee/freezer'
+import type { Freezer } from '@askee/idle/freezer'
 import { ENVELOPE_BYTES, readSpooledState } from './checkpoint.ts'
 import { type CheckpointReceiver, receiveCheckpoint } from './checkpoint-receiver.ts'
 import type {

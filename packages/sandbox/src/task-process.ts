@@ -1,5 +1,5 @@
 import type { Milliseconds } from '@askee/core'
-import type { Freezer, TaskProcess as FrozenProcess, TaskHandle } from '@askee/freezer'
+import type { Freezer, TaskProcess as FrozenProcess, TaskHandle } from '@askee/idle/freezer'
 import type { Checkpoint, FaultCode, SpooledCheckpoint } from './executor.ts'
 import type { Frame, FrameName, FrameSizeLimits } from './frames.ts'
 

@@ -1,4 +1,4 @@
-import { MAX_CAMPAIGN_DURATION } from '@askee/compute/machines'
+import { MAX_CAMPAIGN_DURATION } from '@askee/compute-protocol/manifest'
 import { AskeeError, type Milliseconds, type NodeId } from '@askee/core'
 import { createVirtualMesh, type VirtualMesh } from './light/mesh.ts'
 import type { MeshInit } from './shared/projects.ts'

@@ -1,12 +1,12 @@
-import type * as Machines from '@askee/compute/machines'
 import type * as Consent from '@askee/consent/machine'
+import type * as Machines from '@askee/requester/machines'
 import { describe, expect, it, vi } from 'vitest'
 import { type MeshInit, simulateMesh } from '../src/index.ts'
 
 /** Names the bug that the current test injects into the product. */
 const broken = vi.hoisted(() => ({ rule: '' }))
 
-vi.mock('@askee/compute/machines', async (original) => {
+vi.mock('@askee/requester/machines', async (original) => {
   const machines = await original<typeof Machines>()
   const initialCoordinatorState: typeof machines.initialCoordinatorState = (config) =>
     machines.initialCoordinatorState(broken.rule === 'votes' ? { ...config, f: config.f - 1 } : config)

@@ -1,3 +1,4 @@
+import type { Prover } from '@askee/compute-protocol/proofs'
 import type {
   ConsentEndNotifier,
   ConsentGate,
@@ -7,7 +8,6 @@ import type {
 } from '@askee/consent'
 import type { BlockStore, CampaignId, Clock, Logger, Mesh, NodeId, Random, Timers } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
 import type { DatabaseEncryptionOptions, openDatabase } from '@askee/store'
 import type { instrumentInThread } from '@askee/wasm'

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { openTestDisplay, type TestDisplay } from '@askee/freezer/testing'
+import { openTestDisplay, type TestDisplay } from '@askee/idle/freezer/testing'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { listLeafDescendants, readMainThreadCpuTime } from '../../../packages/sandbox/bench/processes.ts'
 import { raiseNestedSandboxPriority } from '../../../packages/sandbox/test/support/sandbox-priority.ts'

@@ -1,4 +1,4 @@
-import { isXvfbInstalled } from '@askee/freezer/testing'
+import { isXvfbInstalled } from '@askee/idle/freezer/testing'
 import { describe } from 'vitest'
 import { SimulatedInternet } from '../../fixtures/internet/internet.ts'
 import { defineDesignTests } from './clauses.ts'

@@ -1,17 +1,17 @@
 import { spawn } from 'node:child_process'
 import { silentLogger, systemClock, systemTimers } from '@askee/core'
-import { createActivitySignalSampler } from '@askee/profile'
+import { createActivitySignalSampler } from '@askee/idle/profile'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { createFreezer, openProcess } from '../../../packages/freezer/src/index.ts'
-import { openTestDisplay } from '../../../packages/freezer/src/testing/index.ts'
+import { createFreezer, openProcess } from '../../../packages/idle/src/freezer/index.ts'
+import { openTestDisplay } from '../../../packages/idle/src/freezer/testing/index.ts'
 import {
   GNOME_COMPOSITOR,
   isInstalled,
   SWAY_COMPOSITOR,
   simulateSystemdUserUnit,
   startDesktopSession,
-} from '../../../packages/freezer/test/support/compositors.ts'
-import { startFakeSystemd } from '../../../packages/profile/test/fake-systemd.ts'
+} from '../../../packages/idle/test/freezer/support/compositors.ts'
+import { startFakeSystemd } from '../../../packages/idle/test/profile/fake-systemd.ts'
 
 for (const compositor of [SWAY_COMPOSITOR, GNOME_COMPOSITOR]) {
   const { program, adapter } = compositor

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { isXvfbInstalled, openTestDisplay, type TestDisplay } from '@askee/freezer/testing'
+import { isXvfbInstalled, openTestDisplay, type TestDisplay } from '@askee/idle/freezer/testing'
 import { locateNativeBinaries } from '@askee/sandbox'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {

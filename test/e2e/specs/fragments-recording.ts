@@ -5,8 +5,11 @@ import {
   FRAGMENT_LOOKUP_PROTOCOL_LIMITS,
   FRAGMENT_STORAGE_PROTOCOL,
   FRAGMENT_STORAGE_PROTOCOL_LIMITS,
-} from '../../../packages/fragments/src/protocol.ts'
-import { createHolderNetwork, versionedFragmentSchema } from '../../../packages/fragments/test/nodes.ts'
+} from '../../../packages/personality/src/fragments/protocol.ts'
+import {
+  createHolderNetwork,
+  versionedFragmentSchema,
+} from '../../../packages/personality/test/fragments/nodes.ts'
 import type { TraceEvent, TraceRecording } from './replay.ts'
 
 /** Milliseconds per time step of the TLA+ specification. A fragment of the kind `relationships` lives for four steps. */

@@ -1,7 +1,7 @@
 import type { Timestamp } from '@askee/core'
-import type { GovernorStep } from '../../../packages/governor/src/machine.ts'
-import type { GovernorEvent, GovernorState, ReasonSource } from '../../../packages/governor/src/state.ts'
-import { runAnywayExpiry } from '../../../packages/governor/src/verdict.ts'
+import type { GovernorStep } from '../../../packages/idle/src/governor/machine.ts'
+import type { GovernorEvent, GovernorState, ReasonSource } from '../../../packages/idle/src/governor/state.ts'
+import { runAnywayExpiry } from '../../../packages/idle/src/governor/verdict.ts'
 import type { TraceEvent } from './replay.ts'
 
 /** The sources from which the governor can receive a reason not to work. */

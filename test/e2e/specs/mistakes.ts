@@ -54,7 +54,7 @@ export const MISTAKES: readonly (SourceMutation & { readonly mistake: string; re
     },
     {
       mistake: 'a fragment is refreshed only when it expires',
-      file: 'packages/fragments/src/publisher.ts',
+      file: 'packages/personality/src/fragments/publisher.ts',
       replace: 'const refresh = Math.min(lifetime / 2,',
       with: 'const refresh = Math.min(lifetime,',
       ...{ module: './fragments-recording.ts', record: 'recordFragmentTraces' },

@@ -6,13 +6,13 @@ import {
   Cluster,
   createCampaignSpec,
   expectFinished,
-} from '../../../packages/compute/test/support/cluster.ts'
+} from '../../../packages/requester/test/cluster/support/cluster.ts'
 import {
   createCheatingTask,
   createFunctionExecutor,
   honestTask,
   type TaskFunction,
-} from '../../../packages/compute/test/support/function-executor.ts'
+} from '../../../packages/requester/test/cluster/support/function-executor.ts'
 import { prepareTlc } from '../../../scripts/tlc.ts'
 import { type CampaignMessage, CampaignRecorder, labelAnswersByCorrectness } from './campaign-recorder.ts'
 import { ConsentRecorder } from './consent-recorder.ts'

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { systemEnvironment } from '@askee/agent'
 import { HOUR } from '@askee/core/units'
-import { signalsWithoutUser } from '@askee/profile'
+import { signalsWithoutUser } from '@askee/idle/profile'
 import { locateNativeBinaries } from '@askee/sandbox'
 import type { Page } from 'playwright-core'
 import { expect, it, onTestFinished } from 'vitest'

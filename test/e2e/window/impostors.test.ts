@@ -5,7 +5,7 @@ import { HOUR } from '@askee/core/units'
 import type { Browser } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { systemEnvironment } from '../../../apps/agent/src/runtime/environment.ts'
-import { createNullExecutor, EMPTY_MODULE } from '../../../packages/compute/bench/coordination.ts'
+import { createNullExecutor, EMPTY_MODULE } from '../../../packages/requester/bench/coordination.ts'
 import { collectPageErrors, isChromiumInstalled, openChromium } from '../../fixtures/browser/chromium.ts'
 import {
   findProblemsInAllLooks,

@@ -7,7 +7,7 @@ import { type Fuel, systemTimers, type Timers } from '@askee/core'
 import { HOUR, MINUTE } from '@askee/core/units'
 import { expect, it, onTestFinished } from 'vitest'
 import { systemEnvironment } from '../../../apps/agent/src/runtime/environment.ts'
-import { createNullExecutor, EMPTY_MODULE } from '../../../packages/compute/bench/coordination.ts'
+import { createNullExecutor, EMPTY_MODULE } from '../../../packages/requester/bench/coordination.ts'
 import { askee } from '../../fixtures/askee.ts'
 import { startLightVolunteer } from '../../fixtures/crowd/light-volunteer.ts'
 

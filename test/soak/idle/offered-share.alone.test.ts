@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { MIB } from '@askee/core/units'
-import { DEFAULT_RULES } from '@askee/governor/rules'
+import { DEFAULT_RULES } from '@askee/idle/governor/rules'
 import { compileWatText } from '@askee/sandbox/testing'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
 import { listDescendants, readMainThreadCpuTime } from '../../../packages/sandbox/bench/processes.ts'

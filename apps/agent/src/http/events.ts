@@ -1,6 +1,6 @@
 import type { nodeRoutes } from '@askee/client'
-import type { CampaignEvent } from '@askee/compute'
 import { type Milliseconds, type Timers, toHex } from '@askee/core'
+import type { CampaignEvent } from '@askee/requester'
 import type { Uses } from './components.ts'
 import { EventLog, type LoggedEvent } from './event-log.ts'
 import type { RouteHandlers } from './register-routes.ts'

@@ -1,5 +1,6 @@
 import { sumTransfers, type TransferView } from '@askee/client'
-import type { CampaignSummary, Requester, TransferStatus } from '@askee/compute'
+import type { TransferStatus } from '@askee/compute-protocol/transfers'
+import type { CampaignSummary, Requester } from '@askee/requester'
 
 type TransfersField = { transfers?: TransferView[] }
 type Campaign = Pick<CampaignSummary, 'id' | 'state'>

@@ -6,10 +6,11 @@ import {
   qualifyConfidence,
   queueEntrySchema,
 } from '@askee/client'
-import type { CampaignOverview, ConsentResourceUsage, Requester, TaskOverview, Worker } from '@askee/compute'
 import type { ConsentEntry } from '@askee/consent'
 import { type ConsentLimitValues, flattenLimits } from '@askee/consent/terms'
+import type { CampaignOverview, Requester, TaskOverview } from '@askee/requester'
 import type { EngineDescription } from '@askee/sandbox'
+import type { ConsentResourceUsage, Worker } from '@askee/worker'
 
 /** A campaign as the control API shows it, without its tasks. */
 export function toCampaignOverviewView(

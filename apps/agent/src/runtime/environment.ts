@@ -7,8 +7,8 @@ import {
   type Timers,
   type Timestamp,
 } from '@askee/core'
+import type { ActivitySignalSampler } from '@askee/idle/profile'
 import { createLibp2pMesh } from '@askee/network'
-import type { ActivitySignalSampler } from '@askee/profile'
 
 /** The user and the load of a simulated machine. */
 export interface ScriptedActivity extends ActivitySignalSampler {

@@ -1,8 +1,8 @@
-import type { WorkerComponents } from '@askee/compute'
 import type { Timestamp } from '@askee/core'
 import type { DeviceKeyChoice } from '@askee/data-directory'
 import type { TlsCertificate } from '@askee/network'
 import type { ExecutorPolicy } from '@askee/sandbox'
+import type { WorkerComponents } from '@askee/worker'
 
 /** What a batch system has given to a short-lived node. @internal */
 export interface Allocation {

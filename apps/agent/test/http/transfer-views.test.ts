@@ -1,4 +1,4 @@
-import type { TransferStatus } from '@askee/compute'
+import type { TransferStatus } from '@askee/compute-protocol/transfers'
 import type { CampaignId, NodeId } from '@askee/core'
 import { expect, it } from 'vitest'
 import { withTransfers } from '../../src/http/transfer-views.ts'

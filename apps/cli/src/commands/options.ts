@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { AssuranceMode, EnginePolicy } from '@askee/compute'
+import type { AssuranceMode, EnginePolicy } from '@askee/requester'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import envPaths from 'env-paths'

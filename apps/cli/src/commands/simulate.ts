@@ -1,6 +1,6 @@
 import type { DesignStepView } from '@askee/client'
-import type { AssuranceMode, EnginePolicy } from '@askee/compute'
 import { AskeeError } from '@askee/core'
+import type { AssuranceMode, EnginePolicy } from '@askee/requester'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { FAULT_KINDS, type FaultKind } from '@askee/simulator/faults'
 import { Command, InvalidArgumentError, Option } from 'commander'
@@ -301,19 +301,19 @@ async function runDesign(
 }
 
 async function runDay(given: SimulateOptions): Promise<void> {
-  const { simulateDay, formatDayTimeline } = await import('@askee/scenarios/day')
+  const { simulateDay, formatDayTimeline } = await import('@askee/simulator/scenarios/day')
   conclude(given, simulateDay(given.seed), formatDayTimeline)
 }
 
 async function runImpostors(given: SimulateOptions): Promise<void> {
-  const { simulateImpostors } = await import('@askee/scenarios/impostor')
+  const { simulateImpostors } = await import('@askee/simulator/scenarios/impostor')
   const { formatImpostorReport } = await import('../simulate/impostor-report.ts')
   const report = await simulateImpostors({ seed: given.seed, trials: IMPOSTORS, messages: GENUINE_MESSAGES })
   conclude(given, report, formatImpostorReport)
 }
 
 async function runRevocations(given: SimulateOptions, signal: AbortSignal): Promise<void> {
-  const { simulateRevocations } = await import('@askee/scenarios/revoke')
+  const { simulateRevocations } = await import('@askee/simulator/scenarios/revoke')
   const { formatRevocationReport } = await import('../simulate/revocation-report.ts')
   const { scenarioLauncher } = await import('../simulate/launcher.ts')
   const { CONDITIONS } = await import('../simulate/simulate.ts')

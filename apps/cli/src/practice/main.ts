@@ -18,8 +18,8 @@ import {
 } from '@askee/agent'
 import { createControlClient } from '@askee/client'
 import { errorText, systemClock, systemTimers } from '@askee/core'
-import { signalsWithoutUser } from '@askee/profile'
-import { runPractice } from '@askee/scenarios/practice'
+import { signalsWithoutUser } from '@askee/idle/profile'
+import { runPractice } from '@askee/simulator/scenarios/practice'
 import { LOOPBACK_OPTIONS } from '../simulate/loopback.ts'
 
 const stopped = Promise.race(['disconnect', 'SIGINT', 'SIGTERM', 'SIGHUP'].map((name) => once(process, name)))

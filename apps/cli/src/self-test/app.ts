@@ -9,7 +9,7 @@ import { agentPaths, isDataDirectoryLocked } from '@askee/agent'
 import { createControlClient } from '@askee/client'
 import { systemTimers } from '@askee/core'
 import { renderQrPng } from '@askee/discovery/pictures'
-import { hasSystemTray } from '@askee/profile'
+import { hasSystemTray } from '@askee/idle/profile'
 import { APP_CHECKS, checkSchema, type SelfTestCheck } from './checks.ts'
 
 const POLL_MS = 100

@@ -5,7 +5,7 @@ import {
   createActivitySignalSampler,
   type MachineActivitySignals,
   readBesideReference,
-} from '@askee/profile'
+} from '@askee/idle/profile'
 import { check } from '../simulate/design/testbed.ts'
 import type { Observation } from './checks.ts'
 

@@ -1,4 +1,4 @@
-import type { AttackerKind, ImpostorReport } from '@askee/scenarios/impostor'
+import type { AttackerKind, ImpostorReport } from '@askee/simulator/scenarios/impostor'
 import { formatTable } from '../terminal/table.ts'
 
 const MEANING: Readonly<Record<AttackerKind, string>> = {

@@ -2,7 +2,7 @@ import { digestOfConsentText, TASK_KINDS } from '@askee/consent'
 import { INVITATION_LIMITS, OWN_BANDWIDTH_MBPS } from '@askee/consent/terms'
 import { HOUR, MIB } from '@askee/core/units'
 import type { ExecutionLimits } from '@askee/sandbox'
-import type { FleetAgent } from '@askee/scenarios/launcher'
+import type { FleetAgent } from '@askee/simulator/scenarios/launcher'
 import { SIMULATION_PURPOSE } from './campaigns.ts'
 
 /** The memory that a consent must allow beyond that of a task. */

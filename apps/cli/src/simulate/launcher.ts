@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url'
-import type { FleetLauncher } from '@askee/scenarios/launcher'
+import type { FleetLauncher } from '@askee/simulator/scenarios/launcher'
 import { printNote } from '../terminal/output.ts'
 import { SIMULATION_PURPOSE } from './campaigns.ts'
 import { SimulatedFleet } from './fleet.ts'

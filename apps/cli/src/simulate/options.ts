@@ -1,11 +1,11 @@
-import type { AssuranceMode, EnginePolicy } from '@askee/compute'
 import { DEFAULT_RUN_OPTIONS } from '@askee/jobs'
+import type { AssuranceMode, EnginePolicy } from '@askee/requester'
 import type { ExecutionLimits, ExecutorPolicy } from '@askee/sandbox'
 import { DEFAULT_FAULTS, type FaultKind } from '@askee/simulator/faults'
 import type { RefereeOptions } from '../commands/options.ts'
 import { usageError } from '../exit.ts'
 
-/** The largest f that a manifest allows (see packages/compute). */
+/** The largest f that a manifest allows (see packages/compute-protocol). */
 export const MAX_TOLERATED_LIARS = 10
 /** Maximum number of real agents, each of which has its own processes. */
 const MAX_AGENTS = 64

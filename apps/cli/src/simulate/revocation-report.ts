@@ -1,4 +1,4 @@
-import { listFailures, type Quantiles, type RevocationReport } from '@askee/scenarios/revoke'
+import { listFailures, type Quantiles, type RevocationReport } from '@askee/simulator/scenarios/revoke'
 import { formatTable } from '../terminal/table.ts'
 
 export function formatRevocationReport(report: RevocationReport): string {

@@ -1,5 +1,5 @@
 import { type CampaignView, type ConfidenceView, mergeConfidenceReports } from '@askee/client'
-import type { EngineName } from '@askee/compute'
+import type { EngineName } from '@askee/requester'
 import type { TaskResult } from '@askee/sandbox'
 import type { FaultKind } from '@askee/simulator/faults'
 import type { NodeTraffic } from '@askee/simulator/traffic'

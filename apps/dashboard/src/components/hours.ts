@@ -1,4 +1,4 @@
-import { MINUTES_PER_DAY, MINUTES_PER_HOUR, type MinuteSpan, mergeSpans } from '@askee/governor/rules'
+import { MINUTES_PER_DAY, MINUTES_PER_HOUR, type MinuteSpan, mergeSpans } from '@askee/idle/governor/rules'
 
 /** An hour of the week; Monday is day 0. */
 export interface HourOfWeek {

@@ -1,4 +1,4 @@
-import type { MinuteSpan } from '@askee/governor/rules'
+import type { MinuteSpan } from '@askee/idle/governor/rules'
 import type { JSX } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { useWindowEvent } from '../hooks.ts'

@@ -8,7 +8,7 @@ import {
   rulesSchema,
   totalMinutes,
   UNATTENDED_RULES,
-} from '@askee/governor/rules'
+} from '@askee/idle/governor/rules'
 import { type ComponentChildren, Fragment, type JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { getControlClient, useAgentQuery, useStatus } from '../agent/connection.ts'

@@ -1,5 +1,5 @@
 import type { ForecastView, ReasonCode, StateReasonView, WorkStateView } from '@askee/client'
-import { findReasonRule } from '@askee/governor/rules'
+import { findReasonRule } from '@askee/idle/governor/rules'
 import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner } from '../components/actions.tsx'

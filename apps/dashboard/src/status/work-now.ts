@@ -1,6 +1,6 @@
 import type { ForecastView, WorkStateView } from '@askee/client'
 import { MINUTE } from '@askee/core/units'
-import { appliesDuringOverride } from '@askee/governor/rules'
+import { appliesDuringOverride } from '@askee/idle/governor/rules'
 
 /** The override of "Work now", in the window and in the tray. Its duration must match the label. */
 export const WORK_NOW = { forMs: 30 * MINUTE, keepTrafficRules: true } as const

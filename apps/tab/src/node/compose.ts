@@ -1,6 +1,6 @@
 import { createNodeKeyService } from '@askee/agent/keys'
 import { AGENT_VERSION } from '@askee/agent/version'
-import { createCampaignTopicRules, createWorker, type Worker, type WorkerComponents } from '@askee/compute'
+import { createCampaignTopicRules } from '@askee/compute-protocol/topic'
 import {
   createConsentInventory,
   createConsentRegistry,
@@ -26,6 +26,7 @@ import { Contributions, contributionsSchema, ProjectFollower, ProjectReader } fr
 import { CONSENT_MIGRATIONS } from '@askee/store'
 import { mountDatabases, openDatabase } from '@askee/store/browser'
 import { useInstrumentationWorker } from '@askee/wasm/browser'
+import { createWorker, type Worker, type WorkerComponents } from '@askee/worker'
 import { getAsset, startWorker } from '../assets.ts'
 import { openBrowserBlockStore } from '../storage/block-store.ts'
 import { openJsonFile } from '../storage/json-file.ts'

@@ -1,4 +1,3 @@
-import type { WorkerComponents } from '@askee/compute'
 import {
   type ConsentEntry,
   digestOfConsentText,
@@ -9,6 +8,7 @@ import {
 import { AskeeError, type Milliseconds } from '@askee/core'
 import type { TabAgreement, TabPolicy, TabStatus } from '@askee/dashboard/tab-protocol'
 import { listUnsettledTasks } from '@askee/projects'
+import type { WorkerComponents } from '@askee/worker'
 import { getAsset } from '../assets.ts'
 import { createBrowserExecutor } from '../sandbox/executor.ts'
 import { assertEngineAgrees } from '../sandbox/self-test.ts'

@@ -1,4 +1,4 @@
-import { rulesSchema } from '@askee/governor/rules'
+import { rulesSchema } from '@askee/idle/governor/rules'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { copyWarningsSchema } from './copy-warnings.ts'

@@ -1,5 +1,5 @@
-import { MAX_RULES_LENGTH, RULE_WARNING_CODES, rulesSchema } from '@askee/governor/rules'
-import { activitySignalsSchema } from '@askee/profile/signals'
+import { MAX_RULES_LENGTH, RULE_WARNING_CODES, rulesSchema } from '@askee/idle/governor/rules'
+import { activitySignalsSchema } from '@askee/idle/profile/signals'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 

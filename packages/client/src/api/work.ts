@@ -1,5 +1,5 @@
 import { DAY } from '@askee/core/units'
-import type { GovernorReasonCode } from '@askee/governor/rules'
+import type { GovernorReasonCode } from '@askee/idle/governor/rules'
 import { z } from 'zod'
 import type { ProblemCause } from '../problems.ts'
 import { get, post } from '../route.ts'

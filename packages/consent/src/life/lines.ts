@@ -156,7 +156,7 @@ const LINES: readonly Line[] = [
       containment !== 'browser' &&
       '                (logs are not counted; the agent also has its own limit for all consents together)',
   },
-  // The quotas are those of `@askee/fragments`. The requester's part is kept by the agent's `RecoveryTerms`.
+  // The quotas are those of `@askee/personality/fragments`. The requester's part is kept by the agent's `RecoveryTerms`.
   {
     text: ({ containment }) =>
       containment !== 'browser' &&

@@ -34,6 +34,6 @@ async function invitedLimits(work: CampaignTerms | undefined): Promise<MemoryAnd
   const memoryBytes = Math.min(invited.memoryBytes, MAX_MEMORY_MB * MIB)
   // Every kind allows the default time, and loading the package is slow.
   if (invited.timeMs <= DEFAULT_INVITATION_LIMITS.timeMs) return { memoryBytes, timeMs: invited.timeMs }
-  const { MAX_DURATION_BY_KIND } = await import('@askee/compute')
+  const { MAX_DURATION_BY_KIND } = await import('@askee/compute-protocol/manifest')
   return { memoryBytes, timeMs: Math.min(invited.timeMs, MAX_DURATION_BY_KIND[kind]) }
 }

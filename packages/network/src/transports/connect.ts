@@ -90,7 +90,7 @@ export async function connectTls(options: ConnectOptions, servername = options.h
     ...(isIP(servername) === 0 ? { servername } : {}),
     secureContext: trustedAuthorities(),
   })
-  // The traffic counter of @askee/profile sees only the plain socket, which TLS reads and writes natively.
+  // The traffic counter of @askee/idle/profile sees only the plain socket, which TLS reads and writes natively.
   plain.emit('wrapped', socket)
   return opened(socket, 'secureConnect', options.signal)
 }

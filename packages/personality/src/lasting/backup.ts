@@ -1,7 +1,7 @@
 /** Merges the versions of a lasting fragment with each other and with this computer's state. Only a removal drops a project. */
 import { type Digest, digestOf, encode, orUndefined, type Timestamp } from '@askee/core'
-import { isPostdated } from '@askee/fragments'
-import { DEFAULT_RULES, type Rules } from '@askee/governor/rules'
+import { DEFAULT_RULES, type Rules } from '@askee/idle/governor/rules'
+import { isPostdated } from '../fragments/index.ts'
 import {
   decodeRelationshipFragment,
   encodeRelationshipFragment,

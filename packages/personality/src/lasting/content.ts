@@ -1,11 +1,11 @@
 /** What a lasting fragment contains, and its encryption. */
 import { volunteerChoicesSchema } from '@askee/client'
 import { decode, encode, type Random, stunServerSchema } from '@askee/core'
-import { MAX_LASTING_CONTENT_BYTES } from '@askee/fragments'
-import { rulesSchema } from '@askee/governor/rules'
+import { rulesSchema } from '@askee/idle/governor/rules'
 import { type Identity, identityFromSeed } from '@askee/keys'
 import { createFileCipher } from '@askee/store'
 import { z } from 'zod'
+import { MAX_LASTING_CONTENT_BYTES } from '../fragments/index.ts'
 import { CONTINENTS, deriveKey } from '../genesis.ts'
 import { relationshipFragmentSchema } from '../relationship-fragment.ts'
 

@@ -11,14 +11,14 @@ import {
 } from '@askee/core'
 import { HOUR, MINUTE } from '@askee/core/units'
 import { type NodeContext, openStateFile } from '@askee/data-directory'
+import { z } from 'zod'
 import {
   isPostdated,
   LASTING_FRAGMENT_COPIES,
   LASTING_FRAGMENT_LIFETIME,
   LastingFragmentClient,
   type LastingFragmentMesh,
-} from '@askee/fragments'
-import { z } from 'zod'
+} from '../fragments/index.ts'
 import {
   EMPTY_BACKUP,
   type LocalState,

@@ -2,7 +2,7 @@ import type { RecoverableView } from '@askee/client'
 import { type Mesh, type Milliseconds, type NodeId, orUndefined, type Timestamp } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
 import { getPeerId, type RecoveryCode } from '@askee/discovery'
-import { isCurrentFragment, LastingFragmentClient } from '@askee/fragments'
+import { isCurrentFragment, LastingFragmentClient } from '../fragments/index.ts'
 import { deriveLastingKeys, type LastingContent } from './content.ts'
 
 /** A new peer enters the routing table only after it has identified itself. A peer behind a relay never does. */

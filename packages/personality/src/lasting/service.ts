@@ -11,6 +11,8 @@ import type {
 import { AskeeError, bytesEqual, type Mesh, type NodeId, type Startable } from '@askee/core'
 import { type NodeContext, openStateFile } from '@askee/data-directory'
 import { buildRecoveryCode, findSoleEntry, parseRecoveryCode, type RecoveryCode } from '@askee/discovery'
+import { formatRulesFile, listWiderRules, type Rules, UNATTENDED_RULES } from '@askee/idle/governor/rules'
+import { recoverKeyFromShares } from '@askee/keys'
 import {
   createLastingHolder,
   type HoldingPermission,
@@ -18,9 +20,7 @@ import {
   LASTING_FRAGMENT_COPIES,
   MAX_HELD_LASTING_BYTES,
   MAX_PROJECT_LASTING_BYTES,
-} from '@askee/fragments'
-import { formatRulesFile, listWiderRules, type Rules, UNATTENDED_RULES } from '@askee/governor/rules'
-import { recoverKeyFromShares } from '@askee/keys'
+} from '../fragments/index.ts'
 import { deriveSigningIdentity } from '../genesis.ts'
 import type { PersonalityService } from '../node/api.ts'
 import { decodeRelationshipFragment, encodeRelationshipFragment } from '../relationship-fragment.ts'

@@ -1,6 +1,6 @@
 /** Reads and replaces the versions at one address of a lasting fragment. */
 import { type NodeId, orUndefined, type Timestamp } from '@askee/core'
-import { isPostdated, type LastingFragmentClient, signLastingFragment } from '@askee/fragments'
+import { isPostdated, type LastingFragmentClient, signLastingFragment } from '../fragments/index.ts'
 import type { PublishedVersion } from './backup.ts'
 import type { LastingContentDraft, LastingKeys } from './content.ts'
 

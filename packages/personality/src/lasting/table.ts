@@ -1,5 +1,5 @@
-import type { LastingFragmentRow, LastingFragmentTable } from '@askee/fragments'
 import type { Database } from '@askee/store'
+import type { LastingFragmentRow, LastingFragmentTable } from '../fragments/index.ts'
 
 /** @param database opened with PERSONALITY_MIGRATIONS */
 export function openLastingFragmentTable(database: Database): LastingFragmentTable {

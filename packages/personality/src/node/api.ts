@@ -6,10 +6,10 @@ import type {
   PersonalityView,
 } from '@askee/client'
 import type { NodeId, Startable } from '@askee/core'
-import type { FragmentProject, LastingFragmentTable } from '@askee/fragments'
 import type { SecretSharingOptions } from '@askee/keys'
 import type { PersonalityAnnouncement } from '../announcement.ts'
 import type { CacheStats } from '../cache.ts'
+import type { FragmentProject, LastingFragmentTable } from '../fragments/index.ts'
 import type { Continent, PersonalityGenesis, PersonalityQuirks, PersonalityTraits } from '../genesis.ts'
 import type { InteractionKind, PartnerRelationship } from '../relationship.ts'
 import type { RelationshipStore } from '../relationships.ts'

@@ -1,9 +1,9 @@
 import type { PersonalityView } from '@askee/client'
 import { AskeeError, errorText, type Mesh, type Milliseconds, type NodeId } from '@askee/core'
 import { type NodeContext, PERSONALITY_SECRET_NAME } from '@askee/data-directory'
-import { createFragmentPublisher, type FragmentPlacement } from '@askee/fragments'
 import { z } from 'zod'
 import { createPersonalityAnnouncer, type PersonalityAnnouncer } from '../announcer.ts'
+import { createFragmentPublisher, type FragmentPlacement } from '../fragments/index.ts'
 import {
   CONTINENTS,
   createGenesis,

@@ -9,7 +9,7 @@ import {
   fragmentDhtKey,
   MAX_PROJECT_FRAGMENT_BYTES,
   MAX_STORED_FRAGMENT_BYTES,
-} from '@askee/fragments'
+} from '../fragments/index.ts'
 import { computePartnerFamiliarity, computePartnerTrust, type PartnerRelationship } from '../relationship.ts'
 import type { RelationshipStore } from '../relationships.ts'
 import { explainShortage } from '../shortage.ts'

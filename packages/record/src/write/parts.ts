@@ -1,8 +1,9 @@
 /** Opens the campaigns of a job. */
-import type { CampaignEvidence, CampaignSummary, Requester } from '@askee/compute'
+
 import { requiresZkProof, type SignedManifest, verifyManifest } from '@askee/compute-protocol/manifest'
 import { AskeeError, type CampaignId, type CooperativeYield, type Digest } from '@askee/core'
 import type { Identity } from '@askee/keys'
+import type { CampaignEvidence, CampaignSummary, Requester } from '@askee/requester'
 import { asBuffer } from '../bytes.ts'
 import { type Split, split } from './content.ts'
 import { shortenNames } from './names.ts'

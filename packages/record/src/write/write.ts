@@ -1,4 +1,3 @@
-import type { CampaignEvidence } from '@askee/compute'
 import { sharedImageOf } from '@askee/compute-protocol/shared-image'
 import {
   BoundedMap,
@@ -11,6 +10,7 @@ import {
   type Timers,
 } from '@askee/core'
 import { KIB, MIB } from '@askee/core/units'
+import type { CampaignEvidence } from '@askee/requester'
 import { asBuffer, TextBuffer } from '../bytes.ts'
 import type { ContentKind } from '../format/layout.ts'
 import type { RecordListing } from '../format/listing.ts'

@@ -1,7 +1,6 @@
 import { existsSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { DamageView } from '@askee/client'
-import { closeAdmission } from '@askee/compute'
 import { AskeeError, silentLogger, systemClock, systemRandom } from '@askee/core'
 import {
   agentPaths,
@@ -17,6 +16,7 @@ import {
   type StateFileName,
 } from '@askee/data-directory'
 import { revokeKeysAfterRestore } from '@askee/keys'
+import { closeAdmission } from '@askee/requester'
 import { type DatabaseEncryptionOptions, lockDirectory } from '@askee/store'
 import { z } from 'zod'
 import { openAudit, suspendAfterRestore } from './accept-restored.ts'

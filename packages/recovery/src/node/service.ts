@@ -1,7 +1,6 @@
 import { realpath, rm } from 'node:fs/promises'
 import type { AuditLog } from '@askee/audit'
 import type { RecoveryStatusView } from '@askee/client'
-import type { Requester } from '@askee/compute'
 import {
   AskeeError,
   errorCode,
@@ -17,6 +16,7 @@ import {
 import { DAY, HOUR } from '@askee/core/units'
 import { type NodeContext, RECOVERY_KEY_SECRET_NAME } from '@askee/data-directory'
 import { encodePaperKey, type Identity } from '@askee/keys'
+import type { Requester } from '@askee/requester'
 import { assertNotSuperseded, createBackupCipher, getTargetNodeId, writeGeneration } from '../index.ts'
 import { listBackupAlarms, listStandbyAlarms } from './alarms.ts'
 import {

@@ -1,9 +1,9 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import type { Requester } from '@askee/compute'
 import { type BlockStore, type Digest, errorCode, type Milliseconds, type Timers } from '@askee/core'
 import { type AgentPaths, type BackedUpAs, listBackedUpAs } from '@askee/data-directory'
+import type { Requester } from '@askee/requester'
 import { type FrozenDatabase, freezeDatabaseFiles } from '@askee/store'
 import type { BackupSourceFile } from '../write.ts'
 

@@ -1,7 +1,7 @@
 import { type SignedManifest, verifyManifest } from '@askee/compute-protocol/manifest'
 import { sharedImageOf } from '@askee/compute-protocol/shared-image'
 import type { BlockStore, Milliseconds } from '@askee/core'
-import type { Router } from '@askee/routing'
+import type { Router } from '@askee/trust/routing'
 import type { Journal, JournaledCampaign, JournaledManifest } from '../journal/journal.ts'
 import { pinImage } from '../transfers/shared-image.ts'
 import { type Campaign, createCampaign, decodeInputList } from './campaign.ts'

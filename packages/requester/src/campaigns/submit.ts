@@ -12,15 +12,15 @@ import {
   BASELINE_MAX_MODULE_BYTES,
   BASELINE_MAX_OUTPUT_BYTES,
 } from '@askee/compute-protocol/names'
-import { AskeeError, type Digest, digestOf, fromHex, type Random, toHex, utf8 } from '@askee/core'
-import type { Identity } from '@askee/keys'
 import {
   FACTORS_PROOF_FEATURE,
   MAX_PROOF_DOCUMENT_BYTES,
   PROVING_MEMORY_BYTES,
   type Prover,
   parseCompositeNumber,
-} from '@askee/proofs'
+} from '@askee/compute-protocol/proofs'
+import { AskeeError, type Digest, digestOf, fromHex, type Random, toHex, utf8 } from '@askee/core'
+import type { Identity } from '@askee/keys'
 import type { CampaignSpec } from '../api.ts'
 import { DEFAULT_REFEREE_SHARE } from '../coordinator/state/referee-budget.ts'
 import type { AdaptiveSettings, RefereeSettings } from '../coordinator/state/types.ts'

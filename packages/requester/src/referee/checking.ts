@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto'
 import { requiresZkProof } from '@askee/compute-protocol/manifest'
 import { MAX_INPUT_BYTES, MAX_MODULE_BYTES } from '@askee/compute-protocol/names'
+import type { ProofClaim } from '@askee/compute-protocol/proofs'
 import { Semaphore } from '@askee/compute-protocol/semaphore'
 import { isStreamed, openStoredInput, readWholeInput } from '@askee/compute-protocol/stored-input'
 import { AskeeError, type CampaignId, type Digest, errorCode, errorText } from '@askee/core'
-import type { ProofClaim } from '@askee/proofs'
 import {
   type ExecutionInput,
   type ExecutionOutcome,

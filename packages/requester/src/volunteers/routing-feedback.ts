@@ -1,5 +1,5 @@
 import type { Timestamp } from '@askee/core'
-import type { CampaignRouter } from '@askee/routing'
+import type { CampaignRouter } from '@askee/trust/routing'
 import { classifyLeaseLoss, isBlamelessLoss, type LeaseLossCategory } from '../coordinator/state/blame.ts'
 import type { CoordinatorEffect } from '../coordinator/state/events.ts'
 

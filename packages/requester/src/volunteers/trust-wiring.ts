@@ -1,12 +1,12 @@
 import type { Clock, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { readDocumentSigner } from '@askee/keys'
-import { createRouter, type Router } from '@askee/routing'
 import {
   anomalyScore,
   type CampaignTrustStore,
   REPUTATION_FLOORS,
   reputationAboveNewcomerLevel,
 } from '@askee/trust'
+import { createRouter, type Router } from '@askee/trust/routing'
 import type { CampaignEvent } from '../api.ts'
 import type { RequesterComponents } from '../components.ts'
 import { observationForLostLease } from '../coordinator/state/blame.ts'

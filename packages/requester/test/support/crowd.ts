@@ -10,7 +10,7 @@ import {
   utf8,
 } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
-import { type CampaignRouter, createRouter } from '@askee/routing'
+import { type CampaignRouter, createRouter } from '@askee/trust/routing'
 import { applyCoordinatorEvent, type CoordinatorStep } from '../../src/coordinator/machine.ts'
 import { initialCoordinatorState } from '../../src/coordinator/records.ts'
 import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/state/events.ts'

@@ -1,5 +1,5 @@
 import type { Milliseconds } from '@askee/core'
-import { detectProcessControlSupport } from '@askee/freezer'
+import { detectProcessControlSupport } from '@askee/idle/freezer'
 import { V8_STACK_KB } from '@askee/wasm'
 import type { ContainmentLayerStatus, EngineDescription, ExecutionRequest, Executor } from '../executor.ts'
 import { runnerMemoryLimit } from '../memory-limit.ts'

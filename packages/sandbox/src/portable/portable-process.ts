@@ -1,5 +1,5 @@
 import { AskeeError, type Clock, type Timers } from '@askee/core'
-import { openProcess, type ProcessControl, type ProcessSample, type TaskHandle } from '@askee/freezer'
+import { openProcess, type ProcessControl, type ProcessSample, type TaskHandle } from '@askee/idle/freezer'
 import type { FrameName, FrameSizeLimits } from '../frames.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
 import {

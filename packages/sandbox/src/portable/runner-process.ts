@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { errorText, type Milliseconds, type Timers } from '@askee/core'
-import { restorePriority } from '@askee/freezer'
+import { restorePriority } from '@askee/idle/freezer'
 import type { FaultCode } from '../executor.ts'
 import { buildFrameHeader, type FrameName, FrameReader, type FrameSizeLimits } from '../frames.ts'
 import { assertConfiguration, awaitHelloFrame } from '../hello.ts'

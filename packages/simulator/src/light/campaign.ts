@@ -1,12 +1,12 @@
-import type { AssuranceMode } from '@askee/compute'
+import { MAX_CAMPAIGN_DURATION } from '@askee/compute-protocol/manifest'
+import type { CampaignId, Milliseconds } from '@askee/core'
+import type { AssuranceMode } from '@askee/requester'
 import {
   type CoordinatorConfig,
   type CoordinatorEffect,
   type CoordinatorEvent,
-  MAX_CAMPAIGN_DURATION,
   resolveRequesterInit,
-} from '@askee/compute/machines'
-import type { CampaignId, Milliseconds } from '@askee/core'
+} from '@askee/requester/machines'
 import { correctResultDigest, TASK_FUEL, taskDuration, taskTimeLimit } from '../shared/task-results.ts'
 import { type NodeEnvironment, START_TIME } from '../shared/world.ts'
 

@@ -1,4 +1,4 @@
-import type { CoordinatorEffect, StateRecord, StateRecordKey } from '@askee/compute/machines'
+import type { CoordinatorEffect, StateRecord, StateRecordKey } from '@askee/requester/machines'
 import type { SeededRandom } from '../shared/random.ts'
 
 /** A group commit: the records to write, and the effects to execute once they are durable. */

@@ -1,11 +1,11 @@
+import type { LeaseId, Milliseconds } from '@askee/core'
 import {
   CheckpointVotes,
   type CoordinatorEvent,
   type CoordinatorState,
   type LeaseRecord,
   type ReportedCheckpoint,
-} from '@askee/compute/machines'
-import type { LeaseId, Milliseconds } from '@askee/core'
+} from '@askee/requester/machines'
 import { CHECKPOINT_BYTES } from '../shared/long-tasks.ts'
 
 /** Simulates a requester's downloads of the checkpoints on which replicas agree. The real `CheckpointVotes` selects them. */

@@ -1,10 +1,6 @@
-import {
-  planNextCheckpoint,
-  type ReportedCheckpoint,
-  resolveWorkerInit,
-  type WorkerLease,
-} from '@askee/compute/machines'
 import type { Digest, Milliseconds } from '@askee/core'
+import type { ReportedCheckpoint } from '@askee/requester/machines'
+import { planNextCheckpoint, resolveWorkerInit, type WorkerLease } from '@askee/worker/machines'
 import {
   CHECKPOINT_BYTES,
   CHECKPOINT_CPU_TIME,

@@ -1,5 +1,5 @@
-import { DEFAULT_REFEREE_SHARE } from '@askee/compute/machines'
 import type { Milliseconds } from '@askee/core'
+import { DEFAULT_REFEREE_SHARE } from '@askee/requester/machines'
 import { connectionLimitOf } from '../shared/connections.ts'
 import { simulateGossipDuration } from '../shared/gossip.ts'
 import { InvariantChecker } from '../shared/invariant-checker.ts'

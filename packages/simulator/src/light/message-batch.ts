@@ -1,5 +1,5 @@
-import type { CoordinatorEffect, CoordinatorState } from '@askee/compute/machines'
 import type { Fuel, NodeId } from '@askee/core'
+import type { CoordinatorEffect, CoordinatorState } from '@askee/requester/machines'
 import type { Message } from '../shared/world.ts'
 
 /** Batches the effects of one coordinator step into at most one message of each type for each node. */

@@ -1,13 +1,13 @@
+import { type CampaignId, type NodeId, type TaskId, utf8 } from '@askee/core'
 import {
   createTrustBasedRouter,
   createTrustComponents,
   createTrustObserver,
   type TrustComponents,
-} from '@askee/compute'
-import { type CoordinatorEffect, toCampaignEvent } from '@askee/compute/machines'
-import { type CampaignId, type NodeId, type TaskId, utf8 } from '@askee/core'
-import type { Router } from '@askee/routing'
+} from '@askee/requester'
+import { type CoordinatorEffect, toCampaignEvent } from '@askee/requester/machines'
 import { createMemoryTrustStore } from '@askee/trust'
+import type { Router } from '@askee/trust/routing'
 import { type NodeEnvironment, START_TIME } from '../shared/world.ts'
 
 export interface RequesterTrust extends TrustComponents {

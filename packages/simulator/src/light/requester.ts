@@ -1,3 +1,4 @@
+import type { CampaignId, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import {
   type CoordinatorEffect,
   type CoordinatorEvent,
@@ -21,9 +22,8 @@ import {
   serializeStateRecords,
   stepCoordinator,
   stopMonitoring,
-} from '@askee/compute/machines'
-import type { CampaignId, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
-import type { CampaignRouter } from '@askee/routing'
+} from '@askee/requester/machines'
+import type { CampaignRouter } from '@askee/trust/routing'
 import { CHECKPOINT_TRANSFER_TIME } from '../shared/long-tasks.ts'
 import {
   type Envelope,

@@ -1,19 +1,4 @@
-import {
-  computeResultCommitment,
-  digestOfResultClaim,
-  heartbeatListOf,
-  initialWorkerState,
-  type ReportedCheckpoint,
-  type RevealedResult,
-  resolveWorkerInit,
-  selectLeasesToEnd,
-  stepWorker,
-  WORKER_PAUSED_CODE,
-  type WorkerEffect,
-  type WorkerEvent,
-  type WorkerLease,
-  type WorkerState,
-} from '@askee/compute/machines'
+import { computeResultCommitment, digestOfResultClaim } from '@askee/compute-protocol/result'
 import {
   type CampaignId,
   type Digest,
@@ -25,7 +10,20 @@ import {
   type Timestamp,
   utf8,
 } from '@askee/core'
-import type { GovernorState } from '@askee/governor'
+import type { GovernorState } from '@askee/idle/governor'
+import type { ReportedCheckpoint, RevealedResult } from '@askee/requester/machines'
+import {
+  heartbeatListOf,
+  initialWorkerState,
+  resolveWorkerInit,
+  selectLeasesToEnd,
+  stepWorker,
+  WORKER_PAUSED_CODE,
+  type WorkerEffect,
+  type WorkerEvent,
+  type WorkerLease,
+  type WorkerState,
+} from '@askee/worker/machines'
 import type { FaultKind } from '../shared/fault-kinds.ts'
 import {
   computesTasksDespiteFault,

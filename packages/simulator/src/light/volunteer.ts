@@ -8,7 +8,11 @@ import {
 } from '@askee/consent/machine'
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { DAY } from '@askee/core/units'
-import { type GovernorEvent, initialGovernorState, stepGovernorState as stepGovernor } from '@askee/governor'
+import {
+  type GovernorEvent,
+  initialGovernorState,
+  stepGovernorState as stepGovernor,
+} from '@askee/idle/governor'
 import type { FaultKind } from '../shared/fault-kinds.ts'
 import {
   grantConsent,

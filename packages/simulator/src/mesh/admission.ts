@@ -1,6 +1,7 @@
-import { COMPUTE_PROTOCOL_IDS, type Requester } from '@askee/compute'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { digestOf, type Milliseconds, type NodeId } from '@askee/core'
 import { DAY } from '@askee/core/units'
+import type { Requester } from '@askee/requester'
 import { encodeTask, MODULE } from './program.ts'
 import { PURPOSE, type SimulatedRequester } from './requester.ts'
 import { SimulatedVolunteer } from './volunteer.ts'

@@ -1,4 +1,4 @@
-import { createCampaignTopicRules } from '@askee/compute'
+import { createCampaignTopicRules } from '@askee/compute-protocol/topic'
 import {
   type ConsentRegistry,
   createConsentRegistry,

@@ -1,6 +1,6 @@
-import type { CampaignEvent } from '@askee/compute'
 import type { Milliseconds, NodeId } from '@askee/core'
 import { HOUR, MINUTE } from '@askee/core/units'
+import type { CampaignEvent } from '@askee/requester'
 import type { SimulatedTask } from './program.ts'
 import type { Job, JobEnd, SimulatedRequester } from './requester.ts'
 import type { SimulatedVolunteer } from './volunteer.ts'

@@ -1,15 +1,3 @@
-import {
-  type CampaignEvent,
-  type CampaignOverview,
-  type CampaignSpec,
-  createRequester,
-  createTrustBasedRouter,
-  createTrustComponents,
-  createTrustObserver,
-  type PersonalityClaim,
-  type Requester,
-} from '@askee/compute'
-import { refereeCpusOf, resolveRequesterInit } from '@askee/compute/machines'
 import { createTokenVerifier } from '@askee/consent'
 import {
   type CampaignId,
@@ -23,6 +11,18 @@ import {
   type TaskId,
 } from '@askee/core'
 import { DAY, GIB, SECOND } from '@askee/core/units'
+import {
+  type CampaignEvent,
+  type CampaignOverview,
+  type CampaignSpec,
+  createRequester,
+  createTrustBasedRouter,
+  createTrustComponents,
+  createTrustObserver,
+  type PersonalityClaim,
+  type Requester,
+} from '@askee/requester'
+import { refereeCpusOf, resolveRequesterInit } from '@askee/requester/machines'
 import { createMemoryTrustStore } from '@askee/trust'
 import { WorkAccounts } from './accounts.ts'
 import { type Cheater, Coalition } from './cheating.ts'

@@ -1,5 +1,5 @@
-import { heartbeatInterval } from '@askee/compute/machines'
 import type { Milliseconds } from '@askee/core'
+import { heartbeatInterval } from '@askee/requester/machines'
 
 /** Five times the real default, which saves events. The difference matters only when a machine goes silent. */
 const MIN_INTERVAL: Milliseconds = 5000

@@ -1,6 +1,6 @@
-import type { AssuranceMode, Confidence } from '@askee/compute'
-import { type CoordinatorState, computeVerificationStats } from '@askee/compute/machines'
 import { AskeeError, type CampaignId, type Digest, type Milliseconds, type NodeId } from '@askee/core'
+import type { AssuranceMode, Confidence } from '@askee/requester'
+import { type CoordinatorState, computeVerificationStats } from '@askee/requester/machines'
 import { DonatedTimeTracker } from './long-tasks.ts'
 import { correctResultDigest } from './task-results.ts'
 

@@ -1,6 +1,7 @@
 /** The options of a simulation, and how both models divide its volunteers and tasks. */
-import type { AssuranceMode } from '@askee/compute'
+
 import { type Milliseconds, shuffled } from '@askee/core'
+import type { AssuranceMode } from '@askee/requester'
 import type { FaultKind } from './fault-kinds.ts'
 import type { LongTasksInit } from './long-tasks.ts'
 import type { SeededRandom } from './random.ts'

@@ -1,5 +1,5 @@
-import type { CoordinatorEvent, ReportedCheckpoint, RevealedResult } from '@askee/compute/machines'
 import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
+import type { CoordinatorEvent, ReportedCheckpoint, RevealedResult } from '@askee/requester/machines'
 import type { HeartbeatTiming } from './heartbeats.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
 import type { LongTasksInit } from './long-tasks.ts'

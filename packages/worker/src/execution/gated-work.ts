@@ -1,10 +1,10 @@
 import { channel } from 'node:diagnostics_channel'
 import { enginePolicyOf } from '@askee/compute-protocol/manifest'
+import type { ProofClaim } from '@askee/compute-protocol/proofs'
 import { digestOfOutput, storeAndPinOutput, type TaskOutput } from '@askee/compute-protocol/task-output'
 import type { ConsentPermissions } from '@askee/consent'
 import { AskeeError, type Digest, errorText, type LeaseId, type Milliseconds } from '@askee/core'
 import { HOUR, MIB } from '@askee/core/units'
-import type { ProofClaim } from '@askee/proofs'
 import { type ExecutionRequest, MIN_PROCESS_BYTES, type RunningTaskHandle } from '@askee/sandbox'
 import { taskCpuPercent } from '../limits/task-cpu-percent.ts'
 

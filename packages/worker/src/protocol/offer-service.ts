@@ -26,6 +26,7 @@ import {
   softwareClaimsRequestSchema,
 } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
+import { FACTORS_PROOF_FEATURE } from '@askee/compute-protocol/proofs'
 import { getRequiredConsentLimits } from '@askee/compute-protocol/task-limits'
 import type { WorkRequest } from '@askee/consent'
 import {
@@ -39,7 +40,6 @@ import {
   type NodeId,
   type Timestamp,
 } from '@askee/core'
-import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
 import type { WorkerContext } from '../context.ts'
 import { toWorkRequest } from '../execution/consent-guard.ts'
 import { countUsableSlots } from '../execution/scheduler.ts'

@@ -1,6 +1,6 @@
-import type { Requester } from '@askee/compute'
 import type { ConsentRegistry } from '@askee/consent'
 import type { NodeId } from '@askee/core'
+import type { Requester } from '@askee/requester'
 
 /** Looks up the names of nodes. A node without a name is missing from the result. */
 export type NameLookup = (nodes: readonly NodeId[]) => ReadonlyMap<NodeId, string>

@@ -1,1 +1,1 @@
-export * from '@askee/authority'
+export * from '@askee/fleet/authority'

@@ -1,8 +1,8 @@
 import type { RiskTier } from '@askee/behavior'
-import type { WorkerComponents } from '@askee/compute'
 import type { ConsentGate, WorkRequest } from '@askee/consent'
 import type { NodeId } from '@askee/core'
 import type { ContainmentTier } from '@askee/sandbox'
+import type { WorkerComponents } from '@askee/worker'
 import { createSuspendableGate } from '../consents/suspendable-gate.ts'
 
 /** A task whose memory limit exceeds this runs in its own process, so that all of its memory is freed when it ends. */

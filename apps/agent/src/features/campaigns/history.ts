@@ -1,6 +1,6 @@
 import type { historyRoutes } from '@askee/client'
-import type { CampaignSummary, Requester } from '@askee/compute'
 import { AskeeError, type NodeId } from '@askee/core'
+import type { CampaignSummary, Requester } from '@askee/requester'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 
 type Names = ReadonlyMap<NodeId | null, string | undefined>

@@ -8,8 +8,8 @@ import {
   type historyRoutes,
   type runRoutes,
 } from '@askee/client'
-import { type CampaignSummary, storeImage } from '@askee/compute'
 import { AskeeError, type Digest, type Fuel, isDigest } from '@askee/core'
+import { type CampaignSummary, storeImage } from '@askee/requester'
 import { prepareTask } from '@askee/wasi'
 import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'

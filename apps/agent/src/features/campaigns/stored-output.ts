@@ -1,5 +1,5 @@
-import type { Requester } from '@askee/compute'
 import { AskeeError, type CampaignId, type Digest, errorCode } from '@askee/core'
+import type { Requester } from '@askee/requester'
 import { indexProgramOutput, type OutputSource, type ProgramOutputIndex } from '@askee/wasi'
 
 /** Opens an output for reading in ranges, because it can take a gibibyte. Returns undefined if it is missing or damaged. */

@@ -1,5 +1,5 @@
-import type { RequesterComponents } from '@askee/compute'
 import { type Digest, isDigest } from '@askee/core'
+import type { RequesterComponents } from '@askee/requester'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'

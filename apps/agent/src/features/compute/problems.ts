@@ -1,5 +1,5 @@
 import { classifyProblem, type ProblemCause } from '@askee/client'
-import { isRoutineCode, type WorkerJob } from '@askee/compute'
+import { isRoutineCode } from '@askee/compute-protocol/failure-codes'
 import {
   BoundedMap,
   type Clock,
@@ -11,6 +11,7 @@ import {
   type Timestamp,
 } from '@askee/core'
 import { DAY, MIB, MINUTE } from '@askee/core/units'
+import type { WorkerJob } from '@askee/worker'
 
 /** Why this machine last refused or failed a task of a job, or could not offer to work for it. */
 export interface WorkProblem extends Partial<WorkerJob> {

@@ -1,14 +1,5 @@
 import { availableParallelism } from 'node:os'
-import {
-  createRequester,
-  createTrustComponents,
-  createTrustObserver,
-  createWorker,
-  type Requester,
-  refereeCpusOf,
-  type Worker,
-  type WorkerComponents,
-} from '@askee/compute'
+import { createProver } from '@askee/compute-protocol/proofs'
 import {
   createRevocationExchange,
   createRevocationLookup,
@@ -18,13 +9,20 @@ import {
 } from '@askee/consent'
 import { measureDisk, type NodeId } from '@askee/core'
 import { verifyFleetCertificate } from '@askee/fleet/member-certificate'
-import { createFreezer, type Freezer } from '@askee/freezer'
+import { createFreezer, type Freezer } from '@askee/idle/freezer'
+import { createSleepInhibitor } from '@askee/idle/profile'
 import type { PersonalityService } from '@askee/personality/node'
-import { createSleepInhibitor } from '@askee/profile'
-import { createProver } from '@askee/proofs'
-import type { Router } from '@askee/routing'
+import {
+  createRequester,
+  createTrustComponents,
+  createTrustObserver,
+  type Requester,
+  refereeCpusOf,
+} from '@askee/requester'
 import { chooseExecutor, createOutputSpool, type Executor } from '@askee/sandbox'
 import type { ProofExchange, ReportExchange, TrustStore } from '@askee/trust'
+import type { Router } from '@askee/trust/routing'
+import { createWorker, type Worker, type WorkerComponents } from '@askee/worker'
 import type { AgentContext, FaultInjectionWrappers } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import { AGENT_VERSION } from '../../version.ts'

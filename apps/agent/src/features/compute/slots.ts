@@ -1,7 +1,7 @@
 import { freemem, totalmem } from 'node:os'
-import { calculateSlotLimits } from '@askee/compute'
-import { PRESSURE_THRESHOLDS } from '@askee/governor'
-import { readCgroupFileCache, readMemoryPressure } from '@askee/profile'
+import { PRESSURE_THRESHOLDS } from '@askee/idle/governor'
+import { readCgroupFileCache, readMemoryPressure } from '@askee/idle/profile'
+import { calculateSlotLimits } from '@askee/worker'
 import type { AgentInit } from '../../runtime/init.ts'
 
 /** Memory is short if less than this share of it is available. */

@@ -1,6 +1,6 @@
-import type { Requester } from '@askee/compute'
 import type { ConsentInventory, ConsentRegistry, ErasureResult } from '@askee/consent'
 import { AskeeError, type BlockStore, type Digest, errorText, type Logger } from '@askee/core'
+import type { Requester } from '@askee/requester'
 import type { Executor } from '@askee/sandbox'
 
 export interface ConsentDataEraserComponents {

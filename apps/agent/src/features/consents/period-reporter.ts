@@ -1,4 +1,3 @@
-import type { Worker } from '@askee/compute'
 import type { ConsentRegistry } from '@askee/consent'
 import {
   encode,
@@ -12,6 +11,7 @@ import {
   type Timers,
 } from '@askee/core'
 import { MINUTE } from '@askee/core/units'
+import type { Worker } from '@askee/worker'
 import { CONSENT_PERIOD_PROTOCOL } from './period-protocol.ts'
 
 /** The interval between checks for failed reports, and for renewals by a fleet's policy. */

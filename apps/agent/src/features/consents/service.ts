@@ -1,7 +1,7 @@
 import type { RevocationResultView } from '@askee/client'
-import type { Worker } from '@askee/compute'
 import type { ConsentEntry, ConsentRegistry } from '@askee/consent'
 import { AskeeError, type Clock, errorCode, errorText, type Startable, type Timers } from '@askee/core'
+import type { Worker } from '@askee/worker'
 import { toConsentView } from '../../http/views.ts'
 import { ConsentDataEraser, type ConsentDataEraserComponents } from './erasure.ts'
 

@@ -1,8 +1,8 @@
 import type { ActivityView, QuarterHourActivityView, WorkStateView } from '@askee/client'
-import type { Worker } from '@askee/compute'
 import { errorText, type Milliseconds, type Startable } from '@askee/core'
 import { DAY } from '@askee/core/units'
 import type { StateFile } from '@askee/data-directory'
+import type { Worker } from '@askee/worker'
 import type { SystemPorts } from '../../runtime/context.ts'
 
 const SAMPLE_INTERVAL: Milliseconds = 10_000

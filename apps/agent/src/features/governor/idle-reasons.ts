@@ -1,8 +1,9 @@
 import type { DamageView, ReasonCode, StateReasonView } from '@askee/client'
-import type { Standing, WorkerStatus } from '@askee/compute'
 import { assertConsentCoversWork, type ConsentEntry, type WorkRequest } from '@askee/consent'
 import type { AskeeError, Milliseconds, NodeId, Timestamp } from '@askee/core'
-import type { ReportedReason } from '@askee/governor'
+import type { ReportedReason } from '@askee/idle/governor'
+import type { Standing } from '@askee/requester'
+import type { WorkerStatus } from '@askee/worker'
 import { RECURRENCE, type WorkProblem } from '../compute/problems.ts'
 
 /** A task that has run for this long shows that its job's earlier problem has gone. */

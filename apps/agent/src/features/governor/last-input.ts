@@ -1,6 +1,6 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
-import { DEFAULT_RULES } from '@askee/governor/rules'
-import type { MachineActivitySignals } from '@askee/profile'
+import { DEFAULT_RULES } from '@askee/idle/governor/rules'
+import type { MachineActivitySignals } from '@askee/idle/profile'
 
 /** While nobody is logged in, the user counts as present for this long after the last keyboard or mouse input. */
 const PRESENCE_TIMEOUT: Milliseconds = DEFAULT_RULES.awayAfter * 60_000

@@ -1,6 +1,6 @@
 import type { PauseRequest, RulesRequest, rulesRoutes, workRoutes } from '@askee/client'
 import type { Timestamp } from '@askee/core'
-import { parseRulesFile, type Rules } from '@askee/governor/rules'
+import { parseRulesFile, type Rules } from '@askee/idle/governor/rules'
 import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 

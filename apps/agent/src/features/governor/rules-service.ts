@@ -7,7 +7,7 @@ import {
   type ObservedSignals,
   observeSignals,
   type RuleEvaluation,
-} from '@askee/governor'
+} from '@askee/idle/governor'
 import {
   applyRuleSwitches,
   DEFAULT_RULES,
@@ -18,14 +18,14 @@ import {
   relaxForSwitches,
   rulesSchema,
   UNATTENDED_RULES,
-} from '@askee/governor/rules'
+} from '@askee/idle/governor/rules'
 import {
   type ActivitySignalSampler,
   createActivitySignalSampler,
   type MachineActivitySignals,
   refreshTimeZone,
   signalsWithoutUser,
-} from '@askee/profile'
+} from '@askee/idle/profile'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'

@@ -7,7 +7,7 @@ import {
   type ReplayedHistoryInterval,
   replaySignalHistory,
   totalAllowedWorkTime,
-} from '@askee/governor'
+} from '@askee/idle/governor'
 import {
   findRuleWarnings,
   formatRulesFile,
@@ -16,8 +16,8 @@ import {
   nextWorkingHoursBoundary,
   type Rules,
   readRuleSwitches,
-} from '@askee/governor/rules'
-import type { MachineActivitySignals } from '@askee/profile'
+} from '@askee/idle/governor/rules'
+import type { MachineActivitySignals } from '@askee/idle/profile'
 
 const WEEK = 7 * DAY
 /** How much signal history is needed before the user is warned that the rules would have allowed no work. */

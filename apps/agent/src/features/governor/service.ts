@@ -1,11 +1,10 @@
 import { availableParallelism } from 'node:os'
 import type { NodeStatusView, WorkStateView } from '@askee/client'
 import { isBlockedPath } from '@askee/client'
-import { calculateSlotLimits, type Standing } from '@askee/compute'
 import type { Mesh, Milliseconds, NodeId, Startable, Timestamp } from '@askee/core'
 import { openStateFile } from '@askee/data-directory'
 import type { InvitationService } from '@askee/discovery'
-import type { Freezer } from '@askee/freezer'
+import type { Freezer } from '@askee/idle/freezer'
 import {
   computeTransferAllowance,
   createGovernor,
@@ -16,10 +15,12 @@ import {
   type ReportedReason,
   type SystemPressure,
   type UserOverride,
-} from '@askee/governor'
-import { percentDuringOverride } from '@askee/governor/rules'
+} from '@askee/idle/governor'
+import { percentDuringOverride } from '@askee/idle/governor/rules'
+import { createOwnTrafficCounter, createSleepInhibitor, readMemoryPressure } from '@askee/idle/profile'
 import type { Libp2pMesh } from '@askee/network'
-import { createOwnTrafficCounter, createSleepInhibitor, readMemoryPressure } from '@askee/profile'
+import type { Standing } from '@askee/requester'
+import { calculateSlotLimits } from '@askee/worker'
 import { z } from 'zod'
 import { toTransfersField } from '../../http/transfer-views.ts'
 import type { AgentContext } from '../../runtime/context.ts'

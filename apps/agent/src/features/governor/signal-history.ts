@@ -1,6 +1,6 @@
 import { errorText, type Milliseconds } from '@askee/core'
-import { endOfHistoryInterval, HISTORY_RETENTION_MS, mergeWorstSignals } from '@askee/governor'
-import { activitySignalsSchema, type MachineActivitySignals } from '@askee/profile/signals'
+import { endOfHistoryInterval, HISTORY_RETENTION_MS, mergeWorstSignals } from '@askee/idle/governor'
+import { activitySignalsSchema, type MachineActivitySignals } from '@askee/idle/profile/signals'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'

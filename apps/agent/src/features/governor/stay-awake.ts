@@ -1,5 +1,5 @@
-import type { WorkerStatus } from '@askee/compute'
 import type { Clock, Milliseconds } from '@askee/core'
+import type { WorkerStatus } from '@askee/worker'
 
 /** How long the machine stays awake after its last task. An idle machine could otherwise sleep between two tasks. */
 const LINGER: Milliseconds = 60_000

@@ -1,4 +1,3 @@
-import type { Requester } from '@askee/compute'
 import type { ConsentRegistry } from '@askee/consent'
 import type { Mesh } from '@askee/core'
 import {
@@ -7,6 +6,7 @@ import {
   type InvitationServiceComponents,
   invitationsStateSchema,
 } from '@askee/discovery'
+import type { Requester } from '@askee/requester'
 import type { AgentContext } from '../../runtime/context.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'
 

@@ -11,10 +11,10 @@ import {
   type JobView,
   jobSettingsSchema,
 } from '@askee/client'
-import type { CampaignSummary, Requester } from '@askee/compute'
 import { AskeeError, type CampaignId, errorText, type Logger, utf8 } from '@askee/core'
 import { RunRecord, type RunRecordEntry } from '@askee/jobs/record'
 import { formatResultsTable } from '@askee/jobs/table'
+import type { CampaignSummary, Requester } from '@askee/requester'
 import { writeDurably } from '@askee/store'
 import { z } from 'zod'
 import { readAnswerFile } from '../progress/answer.ts'

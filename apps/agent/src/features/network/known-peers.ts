@@ -1,7 +1,7 @@
-import type { Requester, VolunteerLoad } from '@askee/compute'
 import type { ConsentRegistry, RevocationNotifier } from '@askee/consent'
 import { BoundedMap, type CampaignId, type Clock, type NodeId } from '@askee/core'
 import { MINUTE } from '@askee/core/units'
+import type { Requester, VolunteerLoad } from '@askee/requester'
 import type { VolunteerRoster } from '../volunteers/roster.ts'
 
 /** Maximum volunteers tracked, several times the most that a node can connect. The least recently active is forgotten first. */

@@ -1,8 +1,8 @@
-import { createCampaignTopicRules, type Requester, type Worker } from '@askee/compute'
+import { createCampaignTopicRules } from '@askee/compute-protocol/topic'
 import { createConsentTopicRules } from '@askee/consent'
 import { createKeyTopicRules } from '@askee/keys'
 import { type Libp2pMesh, type Libp2pMeshInit, proxyFromEnvironment } from '@askee/network'
-import type { Router } from '@askee/routing'
+import type { Requester } from '@askee/requester'
 import { createFileCipher } from '@askee/store'
 import {
   createNoticeTopicRules,
@@ -11,6 +11,8 @@ import {
   type ProofTopicComponents,
   type TrustStore,
 } from '@askee/trust'
+import type { Router } from '@askee/trust/routing'
+import type { Worker } from '@askee/worker'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import type { KnownPeers } from './known-peers.ts'

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { personalityRoutes, recoveryCodeRoutes } from '@askee/client'
-import { type Rules, UNATTENDED_RULES } from '@askee/governor/rules'
+import { type Rules, UNATTENDED_RULES } from '@askee/idle/governor/rules'
 import { openRecoveryCodeService } from '@askee/personality/lasting'
 import { defineFeature } from '../../runtime/feature.ts'
 import { governorFeature } from '../governor/feature.ts'

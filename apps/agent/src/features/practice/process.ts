@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import type { PracticeRequest, PracticeView } from '@askee/client'
 import { AskeeError, type Milliseconds, type Timers } from '@askee/core'
-import type { Rules } from '@askee/governor/rules'
+import type { Rules } from '@askee/idle/governor/rules'
 import type { ExecutorPolicy } from '@askee/sandbox'
 
 const START_TIMEOUT: Milliseconds = 120_000

@@ -1,8 +1,8 @@
 import { readFile, stat } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
 import type { JobLabelsView } from '@askee/client'
-import type { Requester } from '@askee/compute'
 import type { CampaignId, Digest } from '@askee/core'
+import type { Requester } from '@askee/requester'
 import { sliceOutput } from '@askee/wasi'
 import { openOutput, tryIndexProgramOutput } from '../campaigns/stored-output.ts'
 

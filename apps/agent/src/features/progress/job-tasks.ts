@@ -8,8 +8,8 @@ import {
   type JobTasksView,
   type JobTaskView,
 } from '@askee/client'
-import type { CampaignSummary, Requester } from '@askee/compute'
 import type { CampaignId } from '@askee/core'
+import type { CampaignSummary, Requester } from '@askee/requester'
 import { withTransfers } from '../../http/transfer-views.ts'
 import { toCampaignOverviewView } from '../../http/views.ts'
 import { readAnswer } from './answer.ts'

@@ -1,6 +1,6 @@
 import type { CampaignProgressView } from '@askee/client'
-import type { CampaignOverview, Requester } from '@askee/compute'
 import { BoundedMap, type Digest } from '@askee/core'
+import type { CampaignOverview, Requester } from '@askee/requester'
 import type { OutputSource } from '@askee/wasi'
 import { openOutput, tryIndexProgramOutput } from '../campaigns/stored-output.ts'
 

@@ -1,5 +1,5 @@
 import { findJobOfCampaign, type jobTaskRoutes, packTasks, type progressRoutes } from '@askee/client'
-import type { CampaignSummary } from '@askee/compute'
+import type { CampaignSummary } from '@askee/requester'
 import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import { withTransfers } from '../../http/transfer-views.ts'

@@ -1,6 +1,6 @@
 import type { CampaignProgressView, FailureGroupView, JobTaskState, JobTaskView } from '@askee/client'
-import type { CampaignOverview, TaskOverview } from '@askee/compute'
 import type { Digest } from '@askee/core'
+import type { CampaignOverview, TaskOverview } from '@askee/requester'
 
 /** How many of a campaign's first tasks can show their answers in a list. */
 const MAX_ANSWERS = 1000

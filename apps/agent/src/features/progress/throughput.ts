@@ -1,6 +1,6 @@
 import { mergeThroughput, type ThroughputView, throughputSchema } from '@askee/client'
-import type { Requester } from '@askee/compute'
 import { BoundedMap, errorText, limitDutyCycle, type Startable } from '@askee/core'
+import type { Requester } from '@askee/requester'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'

@@ -1,7 +1,7 @@
 import { groupJobs } from '@askee/client'
-import type { Requester } from '@askee/compute'
 import type { Clock } from '@askee/core'
 import type { JobProgress } from '@askee/projects/content'
+import type { Requester } from '@askee/requester'
 
 /** However many volunteers ask, a job's campaigns are listed at most once in this period. */
 const CACHE_MS = 1000

@@ -1,4 +1,4 @@
-import { type Requester, verifyFraudProof } from '@askee/compute'
+import { verifyFraudProof } from '@askee/compute-protocol/disputes/proof'
 import {
   AskeeError,
   BoundedMap,
@@ -12,6 +12,7 @@ import {
   utf8,
 } from '@askee/core'
 import { GIB, HOUR, MINUTE } from '@askee/core/units'
+import type { Requester } from '@askee/requester'
 import { chooseExecutor, type Executor } from '@askee/sandbox'
 import type { NoticeExchange, TrustStore } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'

@@ -1,4 +1,3 @@
-import type { Requester } from '@askee/compute'
 import {
   AskeeError,
   type CampaignId,
@@ -12,6 +11,7 @@ import {
   type Startable,
 } from '@askee/core'
 import { MIB } from '@askee/core/units'
+import type { Requester } from '@askee/requester'
 import type { NoticeExchange, TrustStore } from '@askee/trust'
 
 /** Protocol for requesting the proof that a notice announced. The request is the accused node's id. */

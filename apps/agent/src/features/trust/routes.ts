@@ -1,7 +1,7 @@
 import type { NodeTrustView, TrustChangeView, trustRoutes, ZoneNoticesView } from '@askee/client'
-import type { Requester } from '@askee/compute'
 import { AskeeError, type NodeId } from '@askee/core'
 import { publicKeyFromNodeId } from '@askee/keys'
+import type { Requester } from '@askee/requester'
 import {
   type KnownNode,
   type NoticeExchange,

@@ -1,5 +1,6 @@
-import { type Requester, verifyBrokenCommitment } from '@askee/compute'
+import { verifyBrokenCommitment } from '@askee/compute-protocol/broken-commitment'
 import type { NodeId } from '@askee/core'
+import type { Requester } from '@askee/requester'
 import { openDatabase, TRUST_MIGRATIONS } from '@askee/store'
 import {
   createTrustStore,

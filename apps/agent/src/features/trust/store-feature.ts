@@ -1,4 +1,4 @@
-import { createTrustBasedRouter } from '@askee/compute'
+import { createTrustBasedRouter } from '@askee/requester'
 import { defineFeature } from '../../runtime/feature.ts'
 import { storageFeature } from '../storage/feature.ts'
 import { openTrustStore } from './service.ts'

@@ -1,10 +1,10 @@
 /** Connects the warnings about this node's volunteers to its roster and invitations, and formats them. */
 import type { VolunteerWarningsView } from '@askee/client'
-import type { Requester, Standing } from '@askee/compute'
 import { verifyConsentManifest } from '@askee/consent'
 import { type Mesh, type NodeId, orUndefined, type Startable, startAll } from '@askee/core'
 import { escapeTerminalText, formatCount, shortNodeId } from '@askee/core/text'
 import type { InvitationService } from '@askee/discovery'
+import type { Requester, Standing } from '@askee/requester'
 import { createIssuerNames, type TrustStore, VolunteerWarnings } from '@askee/trust'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'

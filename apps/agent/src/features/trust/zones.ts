@@ -1,6 +1,6 @@
-import type { Requester } from '@askee/compute'
 import { type Mesh, type Startable, startAll } from '@askee/core'
 import type { FleetMembership } from '@askee/fleet/membership'
+import type { Requester } from '@askee/requester'
 import { createNoticeExchange, type NoticeExchange, type ReportExchange, type TrustStore } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 import { createProofChecker } from './proof-checker.ts'

@@ -4,12 +4,13 @@ import {
   type ParticipationView,
   toStandingView,
 } from '@askee/client'
-import type { Requester, Worker } from '@askee/compute'
 import type { ConsentRegistry } from '@askee/consent'
 import { AskeeError, type Mesh, type NodeId } from '@askee/core'
 import { parseFleetRoot } from '@askee/fleet/member-certificate'
 import { isNodeId } from '@askee/keys'
+import type { Requester } from '@askee/requester'
 import type { TrustStore } from '@askee/trust'
+import type { Worker } from '@askee/worker'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { MachineCredentials } from '../compute/credentials.ts'

@@ -1,4 +1,3 @@
-import type { Requester } from '@askee/compute'
 import type { RevocationExchange } from '@askee/consent'
 import { MAX_CONSENT_LIFETIME_MS } from '@askee/consent/terms'
 import {
@@ -12,6 +11,7 @@ import {
 } from '@askee/core'
 import { DAY, MINUTE } from '@askee/core/units'
 import type { InvitationService } from '@askee/discovery'
+import type { Requester } from '@askee/requester'
 import {
   CONSENT_PERIOD_LIMITS,
   CONSENT_PERIOD_PROTOCOL,

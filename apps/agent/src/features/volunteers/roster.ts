@@ -1,5 +1,4 @@
 import { isNearExpiry, type Validity } from '@askee/client/renewal'
-import type { Requester, VolunteerLoad } from '@askee/compute'
 import type { RevocationNotifier } from '@askee/consent'
 import {
   type CampaignId,
@@ -15,6 +14,7 @@ import {
   type Timestamp,
 } from '@askee/core'
 import { DAY, HOUR, MINUTE } from '@askee/core/units'
+import type { Requester, VolunteerLoad } from '@askee/requester'
 import { NODE_RETENTION, type VolunteerRecord, type VolunteerTable } from '@askee/trust'
 
 /** The interval between writes. A crash loses at most this much of each volunteer's time. */

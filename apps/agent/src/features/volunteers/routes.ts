@@ -7,8 +7,8 @@ import {
   type VolunteerView,
   type volunteerRoutes,
 } from '@askee/client'
-import type { Member, Requester, Standing, VolunteerActivity } from '@askee/compute'
 import type { Clock, Mesh, NodeId } from '@askee/core'
+import type { Member, Requester, Standing, VolunteerActivity } from '@askee/requester'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import { toTransfersField } from '../../http/transfer-views.ts'
 import type { SuspicionReports } from '../alarms/suspicion-reports.ts'

@@ -10,7 +10,7 @@ import {
   SHOP_TRAFFIC,
   toJsonLines,
 } from '../../../../../packages/behavior/test/events.ts'
-import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
+import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/requester/bench/coordination.ts'
 import { runAskeeInReusedProcess } from '../../../../../test/fixtures/askee.ts'
 import { AgentMeshFixture, type HostedAgent, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
 import { SUSPICION_PROTOCOL } from '../../../src/features/alarms/suspicion-protocol.ts'

@@ -9,8 +9,8 @@ import {
   createFunctionExecutor,
   EMPTY_MODULE,
   honestTask,
-} from '../../../../../packages/compute/test/support/function-executor.ts'
-import { createConsentCheckedOperations } from '../../../../../packages/compute/test/support/gated.ts'
+} from '../../../../../packages/requester/test/cluster/support/function-executor.ts'
+import { createConsentCheckedOperations } from '../../../../../packages/requester/test/cluster/support/gated.ts'
 import { applyIsolationTiers } from '../../../src/features/behavior/tiers.ts'
 
 const HOUR = 3_600_000

@@ -1,5 +1,5 @@
-import type { Requester } from '@askee/compute'
 import type { CampaignId } from '@askee/core'
+import type { Requester } from '@askee/requester'
 import { expect, it } from 'vitest'
 import { previewResult } from '../../../src/features/campaigns/archive.ts'
 

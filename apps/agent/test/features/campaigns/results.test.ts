@@ -1,6 +1,9 @@
 import fastify from 'fastify'
 import { afterAll, expect, it } from 'vitest'
-import { Cluster, createCampaignSpec } from '../../../../../packages/compute/test/support/cluster.ts'
+import {
+  Cluster,
+  createCampaignSpec,
+} from '../../../../../packages/requester/test/cluster/support/cluster.ts'
 import { sendResultStream } from '../../../src/features/campaigns/results.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 

@@ -5,7 +5,7 @@ import { type Digest, digestOf } from '@askee/core'
 import { DAY } from '@askee/core/units'
 import { resendLostBlocks } from '@askee/jobs'
 import { afterAll, expect, it, vi } from 'vitest'
-import { createCampaignSpec } from '../../../../../packages/compute/test/support/cluster.ts'
+import { createCampaignSpec } from '../../../../../packages/requester/test/cluster/support/cluster.ts'
 import { AgentMeshFixture, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
 
 const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)

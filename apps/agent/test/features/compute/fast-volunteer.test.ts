@@ -1,6 +1,6 @@
 import type { Fuel } from '@askee/core'
 import { afterAll, describe, expect, it } from 'vitest'
-import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
+import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/requester/bench/coordination.ts'
 import {
   AgentMeshFixture,
   PORTABLE_AND_SILENT,

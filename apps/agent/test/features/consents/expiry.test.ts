@@ -5,7 +5,7 @@ import {
   type VolunteerChoices,
 } from '@askee/client'
 import { DAY, MINUTE } from '@askee/core/units'
-import { signalsWithoutUser } from '@askee/profile'
+import { signalsWithoutUser } from '@askee/idle/profile'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { AgentMeshFixture, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
 import type { Agent } from '../../../src/index.ts'

@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { readAuthorityValidity } from '@askee/authority'
 import { silentLogger } from '@askee/core'
 import { DAY } from '@askee/core/units'
+import { readAuthorityValidity } from '@askee/fleet/authority'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { AgentMeshFixture, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
 import {

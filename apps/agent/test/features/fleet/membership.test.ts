@@ -4,10 +4,9 @@ import { join } from 'node:path'
 import { createControlClient, invitationRequestSchema } from '@askee/client'
 import { signConsentManifest } from '@askee/consent'
 import { silentLogger, systemRandom, toHex } from '@askee/core'
-import { parseRulesFile } from '@askee/governor/rules'
+import { parseRulesFile } from '@askee/idle/governor/rules'
 import { createIdentity } from '@askee/keys'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
 import {
   encodeJoinCode,
   parseJoinCode,
@@ -23,6 +22,7 @@ import {
   publishPolicy,
   removeMachine,
 } from '../../../../../packages/fleet/src/folder.ts'
+import { createNullExecutor } from '../../../../../packages/requester/bench/coordination.ts'
 import { runAskeeInReusedProcess } from '../../../../../test/fixtures/askee.ts'
 import { toConsentTerms } from '../../../src/features/consents/terms.ts'
 import { type RunningFleetServer, serveFleet } from '../../../src/features/fleet/index.ts'

@@ -1,6 +1,6 @@
-import { HISTORY_INTERVAL_MS } from '@askee/governor'
-import { DEFAULT_RULES } from '@askee/governor/rules'
-import type { MachineActivitySignals } from '@askee/profile'
+import { HISTORY_INTERVAL_MS } from '@askee/idle/governor'
+import { DEFAULT_RULES } from '@askee/idle/governor/rules'
+import type { MachineActivitySignals } from '@askee/idle/profile'
 import { describe, expect, it } from 'vitest'
 import { forecastWork, toRulesView } from '../../../src/features/governor/rules-view.ts'
 

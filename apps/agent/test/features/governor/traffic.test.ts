@@ -1,6 +1,6 @@
 import { silentLogger } from '@askee/core'
-import { evaluateTrafficCap } from '@askee/governor'
-import { parseRulesFile } from '@askee/governor/rules'
+import { evaluateTrafficCap } from '@askee/idle/governor'
+import { parseRulesFile } from '@askee/idle/governor/rules'
 import { describe, expect, it } from 'vitest'
 import { openTrafficLedger } from '../../../src/features/governor/traffic.ts'
 

@@ -1,10 +1,10 @@
-import type { CampaignEvent, VolunteerLoad } from '@askee/compute'
 import type { RevocationNotifier } from '@askee/consent'
 import { grantForTest, TEST_TERMS, testRegistry } from '@askee/consent/testing'
 import { ListenerSet, type NodeId, systemRandom } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { HOUR } from '@askee/core/units'
 import { createIdentity } from '@askee/keys'
+import type { CampaignEvent, VolunteerLoad } from '@askee/requester'
 import { describe, expect, it } from 'vitest'
 import { createKnownPeers } from '../../../src/features/network/known-peers.ts'
 

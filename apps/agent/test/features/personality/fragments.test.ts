@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, it } from 'vitest'
-import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
+import { createNullExecutor } from '../../../../../packages/requester/bench/coordination.ts'
 import {
   AgentMeshFixture,
   type HostedAgent,

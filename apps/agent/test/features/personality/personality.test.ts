@@ -1,6 +1,6 @@
 import { type ControlClient, createControlClient } from '@askee/client'
 import { afterAll, describe, expect, it } from 'vitest'
-import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
+import { createNullExecutor } from '../../../../../packages/requester/bench/coordination.ts'
 import { AgentMeshFixture, PORTABLE_AND_SILENT, waitForCondition } from '../../../../../test/fixtures/mesh.ts'
 import type { Agent } from '../../../src/index.ts'
 

@@ -1,5 +1,5 @@
 import type { JobTasksQuery } from '@askee/client'
-import type { CampaignSummary, Requester } from '@askee/compute'
+import type { CampaignSummary, Requester } from '@askee/requester'
 import { expect, it, vi } from 'vitest'
 import { createJobTaskReader } from '../../../src/features/progress/job-tasks.ts'
 import { createProgramErrorFinder } from '../../../src/features/progress/program-errors.ts'

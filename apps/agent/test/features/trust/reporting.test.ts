@@ -1,5 +1,5 @@
-import type { CampaignEvent } from '@askee/compute'
 import type { NodeId } from '@askee/core'
+import type { CampaignEvent } from '@askee/requester'
 import { expect, it } from 'vitest'
 import { publishTrustReports } from '../../../src/features/trust/service.ts'
 

@@ -2,7 +2,7 @@ import { createControlClient } from '@askee/client'
 import type { Fuel } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 import { afterAll, expect, it } from 'vitest'
-import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
+import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/requester/bench/coordination.ts'
 import {
   AgentMeshFixture,
   PORTABLE_AND_SILENT,

@@ -266,7 +266,7 @@ async function checkSignalSupport(agent: SignalsView | null): Promise<SignalSupp
 }
 
 async function readSignals(): Promise<Omit<SignalsView, 'sources'>> {
-  const { createActivitySignalSampler } = await import('@askee/profile')
+  const { createActivitySignalSampler } = await import('@askee/idle/profile')
   const watch = createActivitySignalSampler({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
   return watch.read([]).finally(() => watch.close())
 }

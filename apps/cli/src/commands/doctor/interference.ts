@@ -1,6 +1,10 @@
 import { AskeeError } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
-import type { ConditionReport, MeasuredInterference, SlowdownRow } from '@askee/scenarios/interference'
+import type {
+  ConditionReport,
+  MeasuredInterference,
+  SlowdownRow,
+} from '@askee/simulator/scenarios/interference'
 import { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { type JsonOption, printNote, printResult } from '../../terminal/output.ts'
@@ -34,7 +38,7 @@ export function createInterferenceCommand(): Command {
 async function measure(options: MeasureOptions): Promise<void> {
   if (process.platform === 'win32')
     throw usageError('this command must suspend processes, which it cannot do on Windows')
-  const { measureInterference } = await import('@askee/scenarios/interference')
+  const { measureInterference } = await import('@askee/simulator/scenarios/interference')
   const { scenarioLauncher } = await import('../../simulate/launcher.ts')
   const plan = options.quick === true ? QUICK_PLAN : FULL_PLAN
   const interrupted = new AbortController()

@@ -111,7 +111,7 @@ async function changePolicy(current: PolicyContent, options: PolicyOptions): Pro
 
 async function readRules(path: string | false): Promise<string | null> {
   if (path === false) return null
-  const { parseRulesFile } = await import('@askee/governor/rules')
+  const { parseRulesFile } = await import('@askee/idle/governor/rules')
   const { formatRuleWarnings } = await import('../volunteer/rules-lines.ts')
   const rules = await readRulesFile(path)
   for (const warning of formatRuleWarnings(parseRulesFile(rules))) printNote(warning)

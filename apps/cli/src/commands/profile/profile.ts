@@ -1,6 +1,6 @@
 import type { NodeStatusView, SignalsView } from '@askee/client'
 import { errorCode, errorText, systemClock, systemTimers, type Timestamp } from '@askee/core'
-import type { HardwareDescription } from '@askee/profile'
+import type { HardwareDescription } from '@askee/idle/profile'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import type { Command } from 'commander'
 import { formatCount } from '../../terminal/count.ts'
@@ -27,7 +27,7 @@ export function createProfileCommand(): Command {
 }
 
 async function collectProfile(options: ProfileOptions): Promise<MachineProfile> {
-  const { createActivitySignalSampler, readHardware } = await import('@askee/profile')
+  const { createActivitySignalSampler, readHardware } = await import('@askee/idle/profile')
   const client = createClient(options)
   const status = await client.status().catch(nullOnError('client/unreachable'))
   const agentSignals = status && (await client.signals())

@@ -8,9 +8,9 @@ import type {
 } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { explainZoneChange, findByCode } from '@askee/dashboard/english'
-import type { RankReason } from '@askee/routing'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import type { ZoneChangeCause } from '@askee/trust'
+import type { RankReason } from '@askee/trust/routing'
 import { Command } from 'commander'
 import { actAsOwner } from '../../background/owner.ts'
 import { formatCount } from '../../terminal/count.ts'
@@ -254,7 +254,7 @@ function createVerifyProofCommand(): Command {
     .action(async (file: string, options: VerifyOptions) => {
       const bytes = await readFileArgument(file)
       if (bytes[0] === JSON_START) return verifyAnswer(bytes, options)
-      const { verifyFraudProof } = await import('@askee/compute')
+      const { verifyFraudProof } = await import('@askee/compute-protocol/disputes/proof')
       const { node, campaign, input } = await withExecutor(options.executor, (executor) =>
         verifyFraudProof(bytes, executor),
       )
@@ -272,7 +272,7 @@ function createVerifyProofCommand(): Command {
 
 /** Verifies a zero-knowledge proof, but not which node made it: only the requester has the node's signature. */
 async function verifyAnswer(answer: Uint8Array, { data, json }: VerifyOptions): Promise<void> {
-  const { readProofClaim, createProver } = await import('@askee/proofs')
+  const { readProofClaim, createProver } = await import('@askee/compute-protocol/proofs')
   const claim = readProofClaim(answer)
   // The prover caches its keys in the data directory.
   await actAsOwner(data)

@@ -1,7 +1,7 @@
 import type { RulesView } from '@askee/client'
 import { HOUR } from '@askee/core/units'
 import { explainRuleWarning, findByCode } from '@askee/dashboard/english'
-import { findRuleWarnings, type Rules, type RuleWarningCode, totalMinutes } from '@askee/governor/rules'
+import { findRuleWarnings, type Rules, type RuleWarningCode, totalMinutes } from '@askee/idle/governor/rules'
 
 /** What to write in a rules file instead. The window's controls need no such advice. */
 const ADVICE = {

@@ -40,7 +40,7 @@ export function createRulesCommand(): Command {
 
 /** Reads a rules file in any common text encoding. `-` reads standard input. */
 export async function readRulesFile(file: string): Promise<string> {
-  const { decodeRulesFile, isEmptyRulesFile } = await import('@askee/governor/rules')
+  const { decodeRulesFile, isEmptyRulesFile } = await import('@askee/idle/governor/rules')
   try {
     const text = decodeRulesFile(
       new Uint8Array(await (file === '-' ? buffer(process.stdin) : readFile(file))),

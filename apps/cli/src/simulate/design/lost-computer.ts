@@ -3,7 +3,7 @@ import { type Agent, type AgentInit, DEFAULT_AGENT_INIT, startAgent, systemEnvir
 import { type ControlClient, createControlClient, type VolunteerChoices } from '@askee/client'
 import { type Milliseconds, systemClock } from '@askee/core'
 import { DAY } from '@askee/core/units'
-import { DEFAULT_RULES, type Rules } from '@askee/governor/rules'
+import { DEFAULT_RULES, type Rules } from '@askee/idle/governor/rules'
 import { LOOPBACK_OPTIONS } from '../loopback.ts'
 import type { Testbed } from './testbed.ts'
 

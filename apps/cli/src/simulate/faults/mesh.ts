@@ -24,7 +24,7 @@ export interface ResultStealer {
  * With `copier`, the worker poses as the requester and asks other workers to reveal their results.
  *
  * Lease IDs are random, so the copier can only ask with the IDs of its own leases. A worker also refuses a peer that knows the
- * right ID; packages/compute/test/protocol-handlers.test.ts tests that.
+ * right ID; packages/requester/test/cluster/protocol-handlers.test.ts tests that.
  */
 export function createFaultyMesh(mesh: Mesh, config: FaultConfig): ResultStealer & { mesh: Mesh } {
   const seen = new Map<LeaseId, { readonly input: Digest; readonly campaign: Digest }>()

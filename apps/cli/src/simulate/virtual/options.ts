@@ -1,5 +1,5 @@
-import type { AssuranceMode } from '@askee/compute'
 import { HOUR } from '@askee/core/units'
+import type { AssuranceMode } from '@askee/requester'
 import type { FaultKind, MeshInit } from '@askee/simulator'
 import { DEFAULT_FAULTS } from '@askee/simulator/faults'
 import { usageError } from '../../exit.ts'

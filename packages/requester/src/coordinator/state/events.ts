@@ -1,7 +1,7 @@
 import type { EnginePolicy } from '@askee/compute-protocol/engine-policy'
 import type { ProtocolFeature } from '@askee/compute-protocol/features'
 import type { Digest, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
-import type { FailureStreak, NodeRankingPolicy } from '@askee/routing'
+import type { FailureStreak, NodeRankingPolicy } from '@askee/trust/routing'
 import type { AccusationRecord, SettlementRecord } from './state.ts'
 import type { AgreedCheckpoint } from './task.ts'
 import type {

@@ -9,7 +9,7 @@ import {
   FRAGMENT_STORAGE_PROTOCOL,
   fragmentDhtKey,
   verifyFragment,
-} from '@askee/fragments'
+} from '@askee/personality/fragments'
 import { NOTICES_TOPIC, REPORTS_TOPIC } from '@askee/trust'
 import type { MachineEvent } from './protocol.ts'
 
