@@ -10,6 +10,7 @@ import { type LeaderLease, openLeaderLease, startWithRepair } from '@askee/recov
 import type { Requester } from '@askee/requester'
 import type { Worker } from '@askee/worker'
 import { FEATURES } from './features.ts'
+import { DirectRoutes } from './http/direct-transport.ts'
 import { createControlServer } from './http/server.ts'
 import { createBallastService, refillBallast, releaseBallast } from './runtime/ballast.ts'
 import {
@@ -147,7 +148,15 @@ async function compose(
   await upgradeDataDirectory(unlocked)
   const { identity } = leaderLease
   const secrets = { ...unlocked.secrets, node: identity }
-  const context: FeatureContext = { ...unlocked, secrets, identity, leaderLease, decorators, requestStop }
+  const context: FeatureContext = {
+    ...unlocked,
+    secrets,
+    identity,
+    leaderLease,
+    decorators,
+    requestStop,
+    directRoutes: new DirectRoutes(),
+  }
 
   const { components, services } = await createFeatures(FEATURES, context)
   const all = { ...context, ...components }

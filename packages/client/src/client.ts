@@ -61,7 +61,7 @@ async function send(transport: Transport, route: Route, request: RouteRequest): 
 async function exchange(transport: Transport, route: Route, request: RouteRequest): Promise<unknown> {
   const answer = await transport({
     method: route.method,
-    path: urlOf(route, request),
+    ...locate(route, request),
     ...encodeBody(route, request.body),
     ...(request.signal && { signal: request.signal }),
   })
@@ -76,12 +76,20 @@ async function exchange(transport: Transport, route: Route, request: RouteReques
   throw new AskeeError('client/answer', message, {}, { cause: parsed.error })
 }
 
-function urlOf(route: Route, { params = {}, query = {} }: RouteRequest): string {
+function locate(route: Route, request: RouteRequest): Pick<HttpCall, 'path' | 'route'> {
+  const [params, query] = [toStrings(request.params), toStrings(request.query)]
   const path = route.path.replace(/:(\w+)/g, (_, name: string) => encodeURIComponent(String(params[name])))
-  const pairs = Object.entries(query).flatMap(([name, value]) =>
-    value === undefined ? [] : [`${name}=${encodeURIComponent(String(value))}`],
+  const pairs = Object.entries(query).map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
+  return {
+    path: pairs.length === 0 ? path : `${path}?${pairs.join('&')}`,
+    route: { path: route.path, params, query },
+  }
+}
+
+function toStrings(values: Readonly<Record<string, unknown>> = {}): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]])),
   )
-  return pairs.length === 0 ? path : `${path}?${pairs.join('&')}`
 }
 
 function encodeBody(route: Route, body: unknown): Pick<HttpCall, 'body' | 'contentType'> {

@@ -23,6 +23,7 @@ export {
   isMissing,
 } from './agent-process.ts'
 export * from './browser.ts'
+export { createClient } from './client.ts'
 export { controlAddress } from './control-address.ts'
 export { createSocketTransport } from './http.ts'
 export { readOwnedFile } from './owned-file.ts'
@@ -57,3 +58,4 @@ export function createRemoteClient(
   return createClient(createRemoteTransport(host, connect, onNotice))
 }
 export { estimateTransferTime } from './transfer-time.ts'
+export type { HttpCall, ResponseBody, Transport } from './transport.ts'

@@ -10,6 +10,12 @@ export interface StreamedBody {
 export interface HttpCall {
   readonly method: 'GET' | 'POST'
   readonly path: string
+  /** The parts from which `path` was built, for a transport that has no router. */
+  readonly route?: {
+    readonly path: string
+    readonly params: Readonly<Record<string, string>>
+    readonly query: Readonly<Record<string, string>>
+  }
   readonly body?: Uint8Array | StreamedBody
   /** The body's media type. Default: application/json. */
   readonly contentType?: string

@@ -54,6 +54,7 @@ export {
   type ResultEvent,
   warning,
 } from './events.ts'
+export type { JobHost } from './host.ts'
 export { CommonFiles } from './inputs/common-files.ts'
 export { readFileArgument, tryStat } from './inputs/files.ts'
 export { expandInputs } from './inputs/patterns.ts'

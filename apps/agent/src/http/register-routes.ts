@@ -13,11 +13,22 @@ export type RouteHandlers<Table extends Record<keyof Table, Route>> = {
   readonly [Name in keyof Table]: Handler<Table[Name]>
 }
 
-/** A route's handler. It returns the response body, or the Fastify reply if the handler streams the response itself. */
+/** A response body that is too large for memory, or that is produced over time. */
+export class StreamedResponse {
+  readonly stream: Readable
+  readonly headers: Readonly<Record<string, string | number>>
+
+  constructor(type: string, pieces: AsyncIterable<Uint8Array | string>, length?: number) {
+    this.stream = pieces instanceof Readable ? pieces : Readable.from(pieces, { objectMode: false })
+    this.headers = { 'content-type': type, ...(length !== undefined && { 'content-length': length }) }
+  }
+}
+
+/** A route's handler. It returns the response body, or the Fastify reply if the handler sends the response itself. */
 type Handler<R extends Route> = (
   request: HandlerRequest<R>,
   reply: FastifyReply,
-) => Awaitable<Output<R['response']> | FastifyReply>
+) => Awaitable<Output<R['response']> | StreamedResponse | FastifyReply>
 
 /**
  * The request that a handler receives. `query` and `body` are validated lazily, so that a handler can first report an
@@ -28,6 +39,8 @@ interface HandlerRequest<R extends Route> {
   readonly headers: FastifyRequest['headers']
   readonly query: Input<NonNullable<R['query']>>
   readonly body: Input<NonNullable<R['body']>>
+  /** Aborts when the client disconnects. */
+  readonly signal: AbortSignal
 }
 
 type Input<Format> = Format extends z.ZodType
@@ -76,23 +89,35 @@ function registerRoute(server: FastifyInstance, route: Route, handler: UntypedHa
     method: route.method,
     url: route.path,
     ...(route.maxBodyBytes !== undefined && { bodyLimit: route.maxBodyBytes }),
-    async handler({ params, headers, query, body }, reply) {
-      const request = {
-        params,
-        headers,
-        get query() {
-          return route.query && parse(query, route.query)
-        },
-        get body() {
-          return parseBody(route, body)
-        },
-      }
+    async handler(raw, reply) {
+      const request = createHandlerRequest(route, raw, () => createDisconnectSignal(reply))
       const result = await handler(request, reply)
       if (route.response === undefined) return reply.status(204).send()
+      if (result instanceof StreamedResponse) return reply.headers(result.headers).send(result.stream)
       if (!(result instanceof Uint8Array)) return result
       return reply.type(BINARY).send(Buffer.from(result.buffer, result.byteOffset, result.byteLength))
     },
   })
+}
+
+export function createHandlerRequest(
+  route: Route,
+  { params, headers, query, body }: Record<'params' | 'headers' | 'query' | 'body', unknown>,
+  createSignal: () => AbortSignal,
+): unknown {
+  return {
+    params,
+    headers,
+    get query() {
+      return route.query && parse(query, route.query)
+    },
+    get body() {
+      return parseBody(route, body)
+    },
+    get signal() {
+      return createSignal()
+    },
+  }
 }
 
 function parseBody({ body: format, isBodyOptional }: Route, body: unknown): unknown {
@@ -103,8 +128,7 @@ function parseBody({ body: format, isBodyOptional }: Route, body: unknown): unkn
   throw new AskeeError('control/bad-request', `expected ${BINARY}`)
 }
 
-/** Returns a signal that aborts when the client disconnects. */
-export function createDisconnectSignal(reply: FastifyReply): AbortSignal {
+function createDisconnectSignal(reply: FastifyReply): AbortSignal {
   const gone = new AbortController()
   reply.raw.once('close', () => gone.abort(new AskeeError('control/gone', 'the client went away')))
   return gone.signal

@@ -73,8 +73,11 @@ export function createControlServer(
     openApi: async () => (openApi ??= (await import('./openapi.ts')).createOpenApiDocument(AGENT_VERSION)),
     openWindow: async ({ body }) => ({ url: await browserServer.invite(body.isSeen) }),
   })
-  for (const { routes, handlers } of features)
-    registerRoutes(server, handlers?.(components as never) ?? {}, routes)
+  for (const { routes, handlers: createHandlers } of features) {
+    const handlers = createHandlers?.(components as never) ?? {}
+    registerRoutes(server, handlers, routes)
+    components.directRoutes.add(handlers, routes)
+  }
 
   // A named pipe leaves no trace of a crash, so on Windows an empty file takes the socket's place.
   const marker = process.platform === 'win32' ? join(components.paths.directory, 'control.sock') : socket

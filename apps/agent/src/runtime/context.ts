@@ -12,6 +12,7 @@ import type { Identity } from '@askee/keys'
 import type { LeaderLease } from '@askee/recovery/node'
 import type { Executor } from '@askee/sandbox'
 import type { Database } from '@askee/store'
+import type { DirectRoutes } from '../http/direct-transport.ts'
 import type { AgentEnvironment } from './environment.ts'
 import type { AgentInit } from './init.ts'
 
@@ -26,6 +27,8 @@ export interface FeatureContext extends AgentContext {
   readonly identity: Identity
   readonly leaderLease: LeaderLease
   readonly decorators: FaultInjectionWrappers
+  /** Has the handlers of all features, once those have been created. */
+  readonly directRoutes: DirectRoutes
   requestStop(request: StopRequest): void
 }
 

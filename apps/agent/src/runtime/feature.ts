@@ -13,7 +13,7 @@ interface ControlApi<Table extends RouteTable, Components> {
   handlers?(components: Components): RouteHandlers<NoInfer<Table>>
   /** Runs before the handler of every route. A result other than undefined is sent instead of calling the handler. */
   intercept?(components: Components, request: FastifyRequest): Promise<object | undefined>
-  /** Services that call the control API. They start after its server, and stop before it. */
+  /** Services that call the handlers of any feature. They start after all other services, and stop before them. */
   clients?(components: Components): readonly Startable[]
 }
 

@@ -6,6 +6,7 @@ import { controlAddress } from '@askee/client'
 import { type Logger, silentLogger, systemRandom } from '@askee/core'
 import { afterAll, describe, expect, it } from 'vitest'
 import { keysFeature } from '../../src/features/keys/feature.ts'
+import { DirectRoutes } from '../../src/http/direct-transport.ts'
 import { createControlServer } from '../../src/http/server.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-control-'))
@@ -36,6 +37,7 @@ describe('the log of the control API', () => {
       init: {},
       paths: { directory: folder, ballast: join(folder, 'ballast') },
       nodeKeys: {},
+      directRoutes: new DirectRoutes(),
     } as never
     const server = createControlServer(parts, socket, [keysFeature])
     await server.start()

@@ -1,7 +1,8 @@
 /** Advice on the assurance `adaptive`, which saves more computing than any other option. */
-import type { ControlClient } from '@askee/client'
+
 import { formatCount } from '@askee/core/text'
 import { type JobNotice, note } from '../events.ts'
+import type { JobHost } from '../host.ts'
 import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
 import { option, phrase } from '../phrase.ts'
 import { DEFAULT_LIMIT_OPTIONS } from './limits.ts'
@@ -18,7 +19,7 @@ const MIN_ASSUMED_VOLUNTEERS = 5
  * @param client knows the volunteers. Without one, the project counts as new
  */
 export async function adviseAdaptive(
-  client: Pick<ControlClient, 'volunteers' | 'trustSummary'> | undefined,
+  client: Pick<JobHost, 'volunteers' | 'trustSummary'> | undefined,
   options: CampaignOptions,
   tasks: number,
 ): Promise<JobNotice | undefined> {

@@ -1,19 +1,14 @@
 /** Notes on who will compute a new job. */
-import {
-  type ControlClient,
-  describeAdmission,
-  findVolunteerShortage,
-  type NodeStatusView,
-  SHORTAGE_PEERS,
-} from '@askee/client'
+import { describeAdmission, findVolunteerShortage, type NodeStatusView, SHORTAGE_PEERS } from '@askee/client'
 import { type JobNotice, note } from '../events.ts'
+import type { JobHost } from '../host.ts'
 import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
 import { option, phrase } from '../phrase.ts'
 import { adviseAdaptive } from './adaptive-advice.ts'
 
 /** States who can read the data at the project's first job, whether volunteers are lacking, and whether `adaptive` would save much. */
 export async function listAudienceNotes(
-  client: ControlClient,
+  client: JobHost,
   status: NodeStatusView,
   options: CampaignOptions,
   tasks: number,
@@ -26,7 +21,7 @@ export async function listAudienceNotes(
   return notes
 }
 
-async function noteShortage(client: ControlClient, options: CampaignOptions): Promise<JobNotice | undefined> {
+async function noteShortage(client: JobHost, options: CampaignOptions): Promise<JobNotice | undefined> {
   const { f, engines } = options
   const assurance = selectAssuranceLevel(options)
   if (assurance === 'checked' || f === 0) return undefined

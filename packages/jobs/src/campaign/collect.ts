@@ -1,4 +1,5 @@
-import type { ControlClient, ResultStreamLineView } from '@askee/client'
+import type { ResultStreamLineView } from '@askee/client'
+import type { JobHost } from '../host.ts'
 
 /** How many results are handled concurrently. Handling one result often waits for the agent or the disk. */
 const PARALLEL_RESULTS = 8
@@ -22,7 +23,7 @@ export interface ResultCollectionOptions {
  * time, to limit memory use.
  */
 export async function collectCampaignResults(
-  client: Pick<ControlClient, 'results' | 'output'>,
+  client: Pick<JobHost, 'results' | 'output'>,
   campaign: string,
   take: (result: AcceptedResult, output: OutputChunks) => Promise<void>,
   { withdraw, reopen, signal }: ResultCollectionOptions = {},

@@ -3,12 +3,13 @@ import { channel } from 'node:diagnostics_channel'
 import { createReadStream, readFileSync, type Stats, statSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import type { CampaignSubmission, ControlClient } from '@askee/client'
+import type { CampaignSubmission } from '@askee/client'
 import { AskeeError, digestOf } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import { createUnreadableFileError, usageError } from '../errors.ts'
 import { type Emit, withProgress } from '../events.ts'
+import type { JobHost } from '../host.ts'
 
 export const MAX_INPUT_BYTES = 256 * MIB
 /** Inputs up to this size are sent inline in the submit request, which is far faster than separate uploads. */
@@ -134,7 +135,7 @@ export function createFileChangedError(path: string): AskeeError {
  * @throws AskeeError `cli/usage` before anything is sent, if the agent cannot store all inputs
  */
 export async function sendInputs(
-  client: ControlClient,
+  client: JobHost,
   inputs: readonly CampaignInput[],
   emit: Emit,
   inlineBytes = MAX_INLINE_TOTAL_BYTES,
@@ -154,7 +155,7 @@ export async function sendInputs(
   return inputs.map(({ digest }, i) => inline.get(i) ?? digest)
 }
 
-async function upload(client: ControlClient, inputs: readonly CampaignInput[], emit: Emit): Promise<void> {
+async function upload(client: JobHost, inputs: readonly CampaignInput[], emit: Emit): Promise<void> {
   await assertInputsFitStorage(client, inputs)
   const send: InputUploader = async (parts) => {
     if ('digest' in parts) {
@@ -187,7 +188,7 @@ async function* piecesOf({ content }: TaskInput): AsyncGenerator<Uint8Array> {
 
 /** @throws AskeeError `cli/usage` if the inputs are larger than the agent's storage */
 export async function assertInputsFitStorage(
-  client: ControlClient,
+  client: JobHost,
   inputs: readonly CampaignInput[],
 ): Promise<void> {
   if (inputs.length === 0) return

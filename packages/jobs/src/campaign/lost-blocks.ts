@@ -1,6 +1,6 @@
-import type { ControlClient } from '@askee/client'
 import { errorCode, errorText, type Milliseconds, systemTimers } from '@askee/core'
 import { type Emit, note, warning } from '../events.ts'
+import type { JobHost } from '../host.ts'
 import { digestOfModule } from '../program/converted.ts'
 import { type CampaignInput, sendInputs } from './inputs.ts'
 import { type CampaignPlan, sendModule, uploadSharedImage } from './send.ts'
@@ -9,7 +9,7 @@ const POLL_PERIOD: Milliseconds = 2000
 
 /** Until it is disposed, reads again from their source the data of these campaigns that the agent has found damaged (STO-3). */
 export function resendLostBlocks(
-  client: ControlClient,
+  client: JobHost,
   campaigns: readonly string[],
   { task, shared, trimShared }: Pick<CampaignPlan, 'task' | 'shared' | 'trimShared'>,
   inputs: readonly CampaignInput[],

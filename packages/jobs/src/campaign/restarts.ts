@@ -1,7 +1,7 @@
-import type { ControlClient } from '@askee/client'
 import { type AskeeError, errorCode, systemClock, systemTimers } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { type Emit, note } from '../events.ts'
+import type { JobHost } from '../host.ts'
 
 /** How long to wait for the agent to come back, which is enough for an upgrade or a reboot. */
 const RESTART_TIMEOUT_MS = 300_000
@@ -14,7 +14,7 @@ const GONE = ['client/cut', 'client/unreachable']
  * @throws AskeeError `client/unreachable` if the agent does not come back
  */
 export async function retryAcrossAgentRestarts<T>(
-  client: Pick<ControlClient, 'status'>,
+  client: Pick<JobHost, 'status'>,
   work: () => Promise<T>,
   emit: Emit,
   maxAttempts = Number.POSITIVE_INFINITY,
@@ -35,7 +35,7 @@ export async function retryAcrossAgentRestarts<T>(
   }
 }
 
-async function untilBack(client: Pick<ControlClient, 'status'>): Promise<unknown> {
+async function untilBack(client: Pick<JobHost, 'status'>): Promise<unknown> {
   const end = systemClock.monotonic() + RESTART_TIMEOUT_MS
   for (;;) {
     try {

@@ -1,11 +1,12 @@
 import { userInfo } from 'node:os'
 import { basename, extname, resolve } from 'node:path'
-import type { CampaignSubmission, ControlClient, JobLabelsView, NodeStatusView } from '@askee/client'
+import type { CampaignSubmission, JobLabelsView, NodeStatusView } from '@askee/client'
 import { systemRandom, toHex } from '@askee/core'
 import { HOUR, MIB } from '@askee/core/units'
 import type { ExecutionLimits, SharedImageReader } from '@askee/sandbox'
 import type { PreparedTask } from '@askee/wasi'
 import { type AwaitedCampaigns, type Emit, note, withProgress } from '../events.ts'
+import type { JobHost } from '../host.ts'
 import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
 import { option, phrase } from '../phrase.ts'
 import { digestOfModule } from '../program/converted.ts'
@@ -102,7 +103,7 @@ export interface SendOptions {
  * @returns the campaign's id
  */
 export async function sendCampaign(
-  client: ControlClient,
+  client: JobHost,
   plan: CampaignDraft,
   inputs: readonly CampaignInput[],
   emit: Emit,
@@ -116,7 +117,7 @@ export async function sendCampaign(
 
 /** Uploads the module, the checker, the shared files and the inputs, and makes one attempt to submit the campaign. */
 export async function submitCampaign(
-  client: ControlClient,
+  client: JobHost,
   plan: CampaignDraft,
   inputs: readonly CampaignInput[],
   emit: Emit,
@@ -166,7 +167,7 @@ function isPython({ task, program = '' }: CampaignDraft): boolean {
 }
 
 async function measureJob(
-  client: ControlClient,
+  client: JobHost,
   status: NodeStatusView,
   { task, shared, libraryBytes, work, limits, options }: CampaignDraft,
   inputs: NonNullable<SendOptions['estimated']>,
@@ -220,7 +221,7 @@ function currentOwner(): JobLabelsView {
 }
 
 /** Stores a module in the agent, and returns the module's digest. A large module is uploaded only if the agent lacks it. */
-export async function sendModule(client: ControlClient, module: Uint8Array, emit: Emit): Promise<string> {
+export async function sendModule(client: JobHost, module: Uint8Array, emit: Emit): Promise<string> {
   if (module.byteLength <= SMALL_MODULE_BYTES) return client.putBlock(module)
   const input = { digest: digestOfModule(module), length: module.byteLength, content: module }
   if ((await client.blockSize(input.digest)) === null) await sendInputs(client, [input], emit)
@@ -229,10 +230,10 @@ export async function sendModule(client: ControlClient, module: Uint8Array, emit
 
 /** Uploads the image of shared files to the agent, skipping the chunks that it already has. */
 export function uploadSharedImage(
-  client: ControlClient,
+  client: JobHost,
   image: SharedImageReader,
   emit: Emit,
-): ReturnType<ControlClient['putShared']> {
+): ReturnType<JobHost['putShared']> {
   return withProgress(emit, (progress) =>
     client.putShared(image, (done) => progress({ step: 'store-shared', done, total: image.size })),
   )
@@ -287,7 +288,7 @@ export function toAwaitedCampaigns(ids: readonly string[], plan: CampaignPlan): 
  * @param own the campaigns of this job
  */
 export async function warnAboutOtherCampaigns(
-  client: ControlClient,
+  client: JobHost,
   emit: Emit,
   own: ReadonlySet<string>,
 ): Promise<void> {

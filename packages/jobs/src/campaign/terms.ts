@@ -1,9 +1,10 @@
-import type { ControlClient, OwnInvitationView, Phrase } from '@askee/client'
+import type { OwnInvitationView, Phrase } from '@askee/client'
 import type { TaskKind } from '@askee/consent/terms'
 import { escapeTerminalText, formatDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import type { ExecutionLimits } from '@askee/sandbox'
 import { usageError } from '../errors.ts'
+import type { JobHost } from '../host.ts'
 import { option, phrase } from '../phrase.ts'
 import type { MemoryAndTimeLimits } from './limits.ts'
 
@@ -25,7 +26,7 @@ export interface CampaignTermsOptions extends Partial<Omit<CampaignTerms, 'invit
  * @throws AskeeError `cli/usage` if they are ambiguous
  */
 export async function resolveCampaignTerms(
-  client: Pick<ControlClient, 'invitations'>,
+  client: Pick<JobHost, 'invitations'>,
   { purpose, kind, invitation: id }: CampaignTermsOptions,
 ): Promise<CampaignTerms> {
   if (purpose !== undefined && id !== undefined)

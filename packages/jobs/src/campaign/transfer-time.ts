@@ -1,8 +1,9 @@
 /** The note on a job whose data may take longer than its computing. */
-import type { ControlClient, NodeStatusView } from '@askee/client'
+import type { NodeStatusView } from '@askee/client'
 import type { Milliseconds } from '@askee/core'
 import { formatBitRate, formatDataSize, formatDuration } from '@askee/core/text'
 import { type JobNotice, note } from '../events.ts'
+import type { JobHost } from '../host.ts'
 
 /** Less data is not worth the requests for an estimate, and a shorter transfer is not worth a note. */
 const MIN_BYTES = 1e6
@@ -28,7 +29,7 @@ export interface JobData {
  * states the task time below which the data takes longer.
  */
 export async function noteTransferTime(
-  client: Pick<ControlClient, 'invitations' | 'volunteers'>,
+  client: Pick<JobHost, 'invitations' | 'volunteers'>,
   { uploadBytesPerSecond }: Pick<NodeStatusView, 'uploadBytesPerSecond'>,
   { purpose, tasks, replicas: wanted, inputBytes, commonBytes, maxTaskTime }: JobData,
 ): Promise<JobNotice | undefined> {

@@ -1,7 +1,8 @@
-import type { AlarmView, ControlClient } from '@askee/client'
+import type { AlarmView } from '@askee/client'
 import { type Milliseconds, systemClock, systemTimers } from '@askee/core'
 import { escapeTerminalText, shortNodeId } from '@askee/core/text'
 import { type Emit, warning } from '../events.ts'
+import type { JobHost } from '../host.ts'
 
 const POLL_PERIOD: Milliseconds = 2000
 /** Anybody can issue notices under ever new identities. */
@@ -17,7 +18,7 @@ const EXPIRY_POLL_PERIOD: Milliseconds = 60_000
  * @param reported the issuers whose warning the job has emitted
  */
 export function reportVolunteerWarnings(
-  client: Pick<ControlClient, 'volunteerWarnings' | 'alarms' | 'expiries'>,
+  client: Pick<JobHost, 'volunteerWarnings' | 'alarms' | 'expiries'>,
   emit: Emit,
   reported = new Set<string>(),
 ): AsyncDisposable {

@@ -2,7 +2,6 @@
 import {
   type AdmissionModeView,
   type CampaignSummaryView,
-  type ControlClient,
   classifyProblem,
   type JobWaitsView,
   type Phrase,
@@ -10,6 +9,7 @@ import {
 } from '@askee/client'
 import { type Milliseconds, shellQuote } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
+import type { JobHost } from '../host.ts'
 import { phrase } from '../phrase.ts'
 import { describeProblem } from './problems.ts'
 import { describeWaits } from './wait-reasons.ts'
@@ -20,7 +20,7 @@ export interface WaitNotice {
   readonly phrase: Phrase
 }
 
-type Client = Pick<ControlClient, 'status' | 'jobWaits' | 'volunteers' | 'admission'>
+type Client = Pick<JobHost, 'status' | 'jobWaits' | 'volunteers' | 'admission'>
 type TaskReason = JobWaitsView['tasks'][number]['reason']
 
 /** When a job is first checked for a stall, and the interval from then on. */

@@ -1,9 +1,9 @@
-import type { ControlClient } from '@askee/client'
 import { errorCode } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import type { PreparedTask } from '@askee/wasi'
 import { type AcceptedResult, collectCampaignResults, type OutputChunks } from '../campaign/collect.ts'
 import { type Emit, warning } from '../events.ts'
+import type { JobHost } from '../host.ts'
 import type { RunOptions } from '../options.ts'
 import type { PlannedTask } from '../planning/tasks.ts'
 import { OMITTED_PACKAGE_EXIT_CODE } from '../python/archive.ts'
@@ -56,7 +56,7 @@ export class ResultCollector {
 
   /** Collects a campaign's results until it has ended. `names` has the results to collect, by task index. */
   async follow(
-    client: Pick<ControlClient, 'results' | 'output'>,
+    client: Pick<JobHost, 'results' | 'output'>,
     campaign: string,
     names: ReadonlyMap<number, string>,
   ): Promise<void> {

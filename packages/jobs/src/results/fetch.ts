@@ -2,11 +2,12 @@
 
 import { tmpdir } from 'node:os'
 import { buffer } from 'node:stream/consumers'
-import { type CampaignSummaryView, type ControlClient, groupJobs } from '@askee/client'
+import { type CampaignSummaryView, groupJobs } from '@askee/client'
 import { escapeTerminalText } from '@askee/core/text'
 import type { OutputChunks } from '../campaign/collect.ts'
 import { usageError } from '../errors.ts'
 import type { Emit } from '../events.ts'
+import type { JobHost } from '../host.ts'
 import { ResultCollector } from './collector.ts'
 import { receiveOutcome } from './large-output.ts'
 import { existingResultPaths, type TaskOutcome } from './outputs.ts'
@@ -29,14 +30,13 @@ export interface ResultPart extends Omit<JobPart, 'campaign'> {
 }
 
 /** What fetching needs from an agent. A job's record can provide it too. */
-export interface ResultSource
-  extends Pick<ControlClient, 'results' | 'output' | 'campaigns' | 'annotateCampaign'> {
+export interface ResultSource extends Pick<JobHost, 'results' | 'output' | 'campaigns' | 'annotateCampaign'> {
   overview(campaign: string): Promise<{ tasks: readonly { failure?: { message: string } | undefined }[] }>
 }
 
 /** If the campaign has no label for its format, this waits for its first output, which shows the format. */
 export async function loadJobPart(
-  client: ControlClient,
+  client: JobHost,
   campaign: CampaignSummaryView,
   options: { withReplaced?: boolean } = {},
 ): Promise<JobPart> {
@@ -45,7 +45,7 @@ export async function loadJobPart(
 }
 
 export async function loadTaskNames(
-  client: ControlClient,
+  client: JobHost,
   campaign: CampaignSummaryView,
   { withReplaced = false } = {},
 ): Promise<Pick<JobPart, 'names' | 'isNamed'>> {
@@ -60,7 +60,7 @@ export async function loadTaskNames(
   return { names, isNamed: given !== undefined }
 }
 
-async function detectFormat(client: ControlClient, id: string): Promise<JobPart['format']> {
+async function detectFormat(client: JobHost, id: string): Promise<JobPart['format']> {
   const { isProgramOutput } = await import('@askee/wasi')
   for await (const line of client.results(id)) {
     if (line.type !== 'accepted' || (line.output === '' && line.trap !== null)) continue

@@ -2,7 +2,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import {
   type CampaignSummaryView,
-  type ControlClient,
   mergeConfidenceReports,
   type NodeStatusView,
   qualifyConfidence,
@@ -14,6 +13,7 @@ import { retryAcrossAgentRestarts } from '../campaign/restarts.ts'
 import { buildJobRules, type CampaignPlan } from '../campaign/send.ts'
 import { usageError } from '../errors.ts'
 import { type Emit, note, warning } from '../events.ts'
+import type { JobHost } from '../host.ts'
 import { tryRealPath } from '../inputs/links.ts'
 import type { RunOptions } from '../options.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
@@ -28,7 +28,7 @@ interface Plan extends Pick<CampaignPlan, 'task'> {
 }
 
 export class FolderJob {
-  readonly #client: ControlClient
+  readonly #client: JobHost
   readonly #plan: Plan
   readonly #record: RunRecord
   readonly #emit: Emit
@@ -43,7 +43,7 @@ export class FolderJob {
   /** Undefined until the job has a campaign. */
   id: string | undefined
 
-  constructor(client: ControlClient, plan: Plan, record: RunRecord, emit: Emit) {
+  constructor(client: JobHost, plan: Plan, record: RunRecord, emit: Emit) {
     this.#client = client
     this.#plan = plan
     this.#record = record

@@ -1,9 +1,10 @@
 /** Tasks of a Python script that have imported an omitted package: docs/internals/execution.md, "Omitted packages". */
-import type { ControlClient } from '@askee/client'
+
 import { formatCount } from '@askee/core/text'
 import { retryAcrossAgentRestarts } from '../campaign/restarts.ts'
 import type { CampaignPlan } from '../campaign/send.ts'
 import { type Emit, note } from '../events.ts'
+import type { JobHost } from '../host.ts'
 import type { PlannedTask } from '../planning/tasks.ts'
 import { OMITTED_PACKAGE_EXIT_CODE } from '../python/archive.ts'
 import type { RunRecord } from '../results/record.ts'
@@ -35,7 +36,7 @@ export class IncompleteTasks {
   }
 
   /** Ends the collection, and returns the tasks to send again. A cancelled job gets none. */
-  async take(client: ControlClient, campaigns: readonly string[], emit: Emit): Promise<PlannedTask[]> {
+  async take(client: JobHost, campaigns: readonly string[], emit: Emit): Promise<PlannedTask[]> {
     const tasks = [...this.#tasks].sort((a, b) => a.job.number - b.job.number)
     this.#isCollecting = false
     this.#tasks.clear()

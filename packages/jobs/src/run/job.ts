@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs'
-import type { ControlClient } from '@askee/client'
 import { errorCode, toFileError } from '@askee/core'
 import { MIB } from '@askee/core/units'
 import type { ExecutionLimits } from '@askee/sandbox'
@@ -10,6 +9,7 @@ import { assertWithinInvitationLimits, type CampaignTerms, resolveCampaignTerms 
 import { NativeCheck } from '../comparison/check.ts'
 import { usageError } from '../errors.ts'
 import { note } from '../events.ts'
+import type { JobHost } from '../host.ts'
 import { type RunOptions, selectAssuranceLevel } from '../options.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import { prepareModule } from '../program/prepare.ts'
@@ -46,7 +46,7 @@ export async function runJobLocally(job: PlannedJob, signal?: AbortSignal): Prom
  * Runs a job on volunteers' machines, through the agent behind `client`. With an output folder, it resumes an earlier run.
  * @returns whether every task has a successful result
  */
-export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Promise<boolean> {
+export async function runJobOnMesh(job: PlannedJob, client: JobHost): Promise<boolean> {
   const { program, shared, invocation, definitions, context } = job
   const { emit } = context
   await using nativeCheck = new NativeCheck(job)
@@ -103,7 +103,7 @@ function nameOutputFolder({ outputDir }: RunOptions): (error: unknown) => never 
  * is the error for a run that has to submit something.
  */
 async function resolveTerms(
-  client: ControlClient,
+  client: JobHost,
   options: RunOptions,
 ): Promise<{ work: CampaignTerms; refusal?: unknown }> {
   try {

@@ -1,6 +1,7 @@
 /** Lowers the verification of a folder's running campaigns, so that no answer is computed again. */
-import type { CampaignSummaryView, ControlClient } from '@askee/client'
+import type { CampaignSummaryView } from '@askee/client'
 import { type Emit, note } from '../events.ts'
+import type { JobHost } from '../host.ts'
 import type { RunOptions } from '../options.ts'
 import type { PlannedTask } from '../planning/tasks.ts'
 import type { RunRecord, RunRecordEntry } from '../results/record.ts'
@@ -8,7 +9,7 @@ import { ignoreEnded } from './folder-job.ts'
 
 /** Leaves alone a campaign that also has tasks of another run, or that is verified less than this run in any way. */
 export async function lowerRunningCampaigns(
-  client: ControlClient,
+  client: JobHost,
   { options }: { readonly options: RunOptions },
   record: RunRecord,
   tasks: readonly PlannedTask[],

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { CampaignSummaryView, ControlClient, NodeStatusView } from '@askee/client'
+import type { CampaignSummaryView, NodeStatusView } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import { formatUndecidedReasons } from '../campaign/advice.ts'
@@ -17,6 +17,7 @@ import { reportVolunteerWarnings } from '../campaign/volunteer-warnings.ts'
 import type { NativeCheck } from '../comparison/check.ts'
 import { readCreatedFiles } from '../comparison/native-run.ts'
 import { type Emit, type JobContext, note } from '../events.ts'
+import type { JobHost } from '../host.ts'
 import type { RunOptions } from '../options.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import type { TaskCommandBuilder } from '../planning/invocation.ts'
@@ -61,7 +62,7 @@ export interface MeshRunPlan extends CampaignPlan {
  * @returns whether every task has a successful result
  */
 export async function runOnMesh(
-  client: ControlClient,
+  client: JobHost,
   plan: MeshRunPlan,
   invocation: TaskCommandBuilder,
   jobs: readonly JobDefinition[],
@@ -109,7 +110,7 @@ export async function runOnMesh(
 
 /** The state of one `askee run` on the mesh, with a method for each phase: resume, send, wait and conclude. */
 class MeshRun {
-  readonly #client: ControlClient
+  readonly #client: JobHost
   #plan: MeshRunPlan
   readonly #record: RunRecord
   readonly #warnedIssuers = new Set<string>()
@@ -137,7 +138,7 @@ class MeshRun {
   readonly aborted = new Map<string, string>()
 
   constructor(
-    client: ControlClient,
+    client: JobHost,
     plan: MeshRunPlan,
     record: RunRecord,
     tasks: readonly PlannedTask[],

@@ -1,13 +1,6 @@
 /** Runs that a client in another language describes through the control API. The agent calls these functions for it. */
 import { createHash } from 'node:crypto'
-import type {
-  ControlClient,
-  Phrase,
-  RunPlanView,
-  RunSettings,
-  RunSubmission,
-  SubmittedRunView,
-} from '@askee/client'
+import type { Phrase, RunPlanView, RunSettings, RunSubmission, SubmittedRunView } from '@askee/client'
 import { AskeeError, getOrInsert, systemTimers } from '@askee/core'
 import { formatDuration, parseDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
@@ -28,6 +21,7 @@ import { type CampaignDraft, MAX_CAMPAIGN_TASKS, submitCampaign } from '../campa
 import { assertWithinInvitationLimits, resolveCampaignTerms } from '../campaign/terms.ts'
 import { type UsageDetails, usageError } from '../errors.ts'
 import { type Emit, warning } from '../events.ts'
+import type { JobHost } from '../host.ts'
 import { createDuplicatePathError } from '../inputs/task-paths.ts'
 import type { CampaignOptions } from '../options.ts'
 import { parseRunOptions } from '../parse-options.ts'
@@ -41,7 +35,7 @@ type Task = RunSubmission['tasks'][number]
 type Resolved = Pick<CampaignDraft, 'work' | 'options'>
 
 /** @throws AskeeError `job/which-invitation`, `job/which-kind`, `job/limit` */
-export function planRun(client: ControlClient, settings: RunSettings): Promise<RunPlanView> {
+export function planRun(client: JobHost, settings: RunSettings): Promise<RunPlanView> {
   return withApiErrors(async () => {
     const { work, options } = await resolve(client, settings)
     const limits = await resolveLimits(options, work)
@@ -60,7 +54,7 @@ export function planRun(client: ControlClient, settings: RunSettings): Promise<R
 
 /** @throws AskeeError those of {@link planRun}, `job/too-many-inputs`, `job/input`, `wasm/*` */
 export function submitRun(
-  client: ControlClient,
+  client: JobHost,
   readBlock: ReadBlock,
   run: RunSubmission,
 ): Promise<SubmittedRunView> {
@@ -126,7 +120,7 @@ async function loadProgram(
   return { task, limits, kind: task.kind }
 }
 
-async function resolve(client: ControlClient, settings: RunSettings): Promise<Resolved> {
+async function resolve(client: JobHost, settings: RunSettings): Promise<Resolved> {
   const { time, wallSeconds, ...others } = settings
   if (time !== undefined && wallSeconds !== undefined)
     throw usageError(phrase`give ${option('time')} or ${option('wall-seconds')}, not both`, 'limit')

@@ -1,10 +1,8 @@
-import { Readable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import type { ResultStreamLineView } from '@askee/client'
 import { AskeeError, type CampaignId } from '@askee/core'
 import type { Requester, TaskOverview } from '@askee/requester'
-import type { FastifyReply } from 'fastify'
-import { createDisconnectSignal } from '../../http/register-routes.ts'
+import { StreamedResponse } from '../../http/register-routes.ts'
 import { withTransfers } from '../../http/transfer-views.ts'
 import { toCampaignOverviewView, toTaskOverviewView } from '../../http/views.ts'
 
@@ -14,14 +12,14 @@ const MAX_INLINE_OUTPUT_BYTES = 64 * 1024
 const BASE64_PIECE_BYTES = 3 * 256 * 1024
 
 /** Streams a campaign's results as lines of JSON. Only one output is in memory at a time. */
-export function sendResultStream(
-  reply: FastifyReply,
+export function streamResultLines(
   requester: Requester,
   id: CampaignId,
   withDoubts: boolean,
-): FastifyReply {
-  const results = streamResults(requester, id, withDoubts, createDisconnectSignal(reply))
-  return reply.type('application/x-ndjson').send(Readable.from(linesOf(results)))
+  signal: AbortSignal,
+): StreamedResponse {
+  const results = streamResults(requester, id, withDoubts, signal)
+  return new StreamedResponse('application/x-ndjson', linesOf(results))
 }
 
 /** Yields the decided tasks in order, then each further task when it is decided or corrected, then the campaign's end. */
@@ -116,12 +114,11 @@ async function resultOf(
 }
 
 /** Streams a campaign as JSON, because a large one exceeds the maximum string length and would block the event loop. */
-export async function sendCampaignJson(
-  reply: FastifyReply,
+export async function streamCampaignJson(
   requester: Requester,
   id: CampaignId,
   outputs: 'whole' | 'omitted' = 'whole',
-): Promise<FastifyReply> {
+): Promise<StreamedResponse> {
   const { tasks, ...rest } = withTransfers(await requester.overview(id), requester.transfers())
   const attribution = Object.fromEntries(
     rest.credit.keys().map((node) => [node, requester.attributions.of(node)]),
@@ -152,7 +149,7 @@ export async function sendCampaignJson(
     }
     yield ']}'
   }
-  return reply.type('application/json; charset=utf-8').send(Readable.from(joinIntoChunks(pieces())))
+  return new StreamedResponse('application/json; charset=utf-8', joinIntoChunks(pieces()))
 }
 
 async function* linesOf(results: AsyncIterable<ResultStreamLineView>): AsyncGenerator<string> {

@@ -1,9 +1,8 @@
 import { createHash } from 'node:crypto'
-import { Readable } from 'node:stream'
 import {
   type CampaignSummaryView,
   type campaignRoutes,
-  createControlClient,
+  createClient,
   estimateRemainingTime,
   type historyRoutes,
   type runRoutes,
@@ -12,11 +11,11 @@ import { AskeeError, type Digest, type Fuel, isDigest } from '@askee/core'
 import { type CampaignSummary, storeImage } from '@askee/requester'
 import { prepareTask } from '@askee/wasi'
 import type { Uses } from '../../http/components.ts'
-import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
+import { type RouteHandlers, StreamedResponse } from '../../http/register-routes.ts'
 import { listCampaignsWithTransfers } from '../../http/transfer-views.ts'
 import { archiveJobResults } from './archive.ts'
 import { createHistoryHandlers } from './history.ts'
-import { sendCampaignJson, sendResultStream } from './results.ts'
+import { streamCampaignJson, streamResultLines } from './results.ts'
 
 /** The largest task input or module that can be streamed. */
 const MAX_STREAM_BYTES = 256 * 1024 * 1024
@@ -33,8 +32,8 @@ function throwUnknownBlock(digest: string): never {
 export function createCampaignHandlers(
   components: Uses<'blocks' | 'jobs' | 'mesh' | 'requester' | 'throughput'>,
 ): RouteHandlers<typeof campaignRoutes & typeof historyRoutes & typeof runRoutes> {
-  const { requester, blocks, init, paths, throughput, clock, jobs } = components
-  const client = createControlClient(paths.socket)
+  const { requester, blocks, init, directRoutes, throughput, clock, jobs } = components
+  const client = createClient(directRoutes.transport)
   const requireBlock = async (digest: string): Promise<Uint8Array> =>
     (await blocks.get(digest as Digest)) ?? throwUnknownBlock(digest)
   const withTimeLeft = (campaign: CampaignSummary): CampaignSummaryView => {
@@ -144,22 +143,22 @@ export function createCampaignHandlers(
     taskNames: ({ params }) => ({ names: requester.taskNames(requester.find(params.id))?.slice() }),
     resultsArchive: ({ params }, reply) =>
       reply.type('application/zip').send(archiveJobResults(requester, requester.find(params.id))),
-    campaign: ({ params }, reply) => sendCampaignJson(reply, requester, requester.find(params.id)),
-    wait: async ({ params }, reply) => {
+    campaign: ({ params }) => streamCampaignJson(requester, requester.find(params.id)),
+    wait: async ({ params, signal }) => {
       const id = requester.find(params.id)
-      await requester.ended(id, createDisconnectSignal(reply))
-      return sendCampaignJson(reply, requester, id)
+      await requester.ended(id, signal)
+      return streamCampaignJson(requester, id)
     },
-    cancelCampaign: async (request, reply) => {
+    cancelCampaign: async (request) => {
       const id = requester.find(request.params.id)
       const { reason, outputs } = request.body
       await requester.cancel(id, reason)
-      return sendCampaignJson(reply, requester, id, outputs)
+      return streamCampaignJson(requester, id, outputs)
     },
-    overview: ({ params }, reply) => sendCampaignJson(reply, requester, requester.find(params.id), 'omitted'),
-    results: ({ params, query }, reply) =>
-      sendResultStream(reply, requester, requester.find(params.id), query.doubts === 'reported'),
-    output: async ({ params }, reply) => {
+    overview: ({ params }) => streamCampaignJson(requester, requester.find(params.id), 'omitted'),
+    results: ({ params, query, signal }) =>
+      streamResultLines(requester, requester.find(params.id), query.doubts === 'reported', signal),
+    output: async ({ params }) => {
       const [id, digest] = [requester.find(params.id), params.digest as Digest]
       const pieceAt = async (offset: number): Promise<Uint8Array> => {
         const piece = await requester.output(id, digest, { offset, length: OUTPUT_PIECE_BYTES })
@@ -173,8 +172,7 @@ export function createCampaignHandlers(
         yield first
         for (let at = first.byteLength; at < size; at += OUTPUT_PIECE_BYTES) yield await pieceAt(at)
       }
-      const stream = Readable.from(pieces(), { objectMode: false })
-      return reply.type('application/octet-stream').header('content-length', size).send(stream)
+      return new StreamedResponse('application/octet-stream', pieces(), size)
     },
     // A volunteer's agent never needs this package.
     planRun: async ({ body }) => (await import('@askee/jobs')).planRun(client, body),

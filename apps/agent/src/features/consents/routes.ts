@@ -11,7 +11,7 @@ import { type ConsentChoices, type ConsentEntry, inspectToken } from '@askee/con
 import { AskeeError, errorCode, errorText, isExpiryInDoubt, type NodeId } from '@askee/core'
 import { enforcesCpuLimit } from '@askee/sandbox'
 import type { Uses } from '../../http/components.ts'
-import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
 import { countAllowedProcessors } from '../compute/slots.ts'
 import { createExpiryService, isSameProject, isTrialConsent } from './expiry.ts'
@@ -173,12 +173,12 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       return trial
     },
     expiringConsents: expiry.list,
-    continueConsent: async ({ params }, reply) => {
+    continueConsent: async ({ params, signal }) => {
       assertMayGrant()
-      return toConsentView(await expiry.continue(params.id, createDisconnectSignal(reply)))
+      return toConsentView(await expiry.continue(params.id, signal))
     },
-    reopenInvitation: async ({ params }, reply) =>
-      toConsentView(await expiry.reopenInvitation(params.id, createDisconnectSignal(reply))),
+    reopenInvitation: async ({ params, signal }) =>
+      toConsentView(await expiry.reopenInvitation(params.id, signal)),
     dismissExpiry: ({ params }) => void expiry.dismiss(params.id),
     refuseConsent: ({ params, body }) => toConsentView(consents.refuse(params.id, body.reason)),
     renew: (request) => {

@@ -11,7 +11,7 @@ import {
   WELL_KNOWN_PATH,
 } from '@askee/discovery'
 import type { Uses } from '../../http/components.ts'
-import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 import { toInvitationError } from '../invitations/routes.ts'
 
 type Participant = DomainLookupResultView['participants'][number]
@@ -54,11 +54,11 @@ export function createDomainHandlers(
         invitation: invitation?.id ?? null,
       }
     },
-    discover: async ({ body }, reply) =>
-      discoveredView(await domains.discover(body.domain, createDisconnectSignal(reply)), clock.now()),
+    discover: async ({ body, signal }) =>
+      discoveredView(await domains.discover(body.domain, signal), clock.now()),
     watchedDomains: () => domainWatch.list(),
-    watchDomain: async ({ body }, reply) =>
-      discoveredView(await domainWatch.watch(body.domain, createDisconnectSignal(reply)), clock.now()),
+    watchDomain: async ({ body, signal }) =>
+      discoveredView(await domainWatch.watch(body.domain, signal), clock.now()),
     forgetDomain: ({ body }) => {
       domainWatch.forget(body.domain)
       return domainWatch.list()

@@ -9,7 +9,7 @@ import {
   verifyReadinessCode,
 } from '@askee/discovery'
 import type { Uses } from '../../http/components.ts'
-import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
 
 export function createInboxHandlers(
@@ -63,9 +63,8 @@ export function createInboxHandlers(
       inbox.setBlocked(node, false)
       return view()
     },
-    sendInvitation: async ({ body: { to, invitation } }, reply) => {
+    sendInvitation: async ({ body: { to, invitation }, signal }) => {
       const { id, link } = findOwn(invitation)
-      const signal = createDisconnectSignal(reply)
       const volunteers = isDomainLike(to)
         ? listReadinessSignals(await domains.discover(to, signal))
         : [verifyReadinessCode(to, clock.now())]

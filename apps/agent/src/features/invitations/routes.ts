@@ -10,7 +10,7 @@ import {
   refuseInvitation,
 } from '@askee/discovery'
 import type { Uses } from '../../http/components.ts'
-import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
 import { createInboxHandlers } from './inbox-routes.ts'
 import { createInvitationIssuer } from './issuer.ts'
@@ -47,8 +47,7 @@ export function createInvitationHandlers(
       const { stun } = invitations.intermediariesOf(id)
       return { link: buildFullLink(signed, invitations.peersOf(id), access, stun) }
     },
-    join: async ({ body: { link } }, reply) => {
-      const signal = createDisconnectSignal(reply)
+    join: async ({ body: { link }, signal }) => {
       // Any QR code may contain a web address, and scanning one must not contact its host.
       const isDomain = isDomainLike(link) && !link.includes('://')
       const found = isDomain ? await domains.invitation(link, signal) : { link, peers: [] }

@@ -10,6 +10,7 @@ import {
   type JobTrialRunView,
   type JobView,
   jobSettingsSchema,
+  type Transport,
 } from '@askee/client'
 import { AskeeError, type CampaignId, errorText, type Logger, utf8 } from '@askee/core'
 import { RunRecord, type RunRecordEntry } from '@askee/jobs/record'
@@ -40,8 +41,8 @@ type Stored = z.output<typeof storedSchema>
 type RestartOptions = { readonly retryFailed?: boolean }
 
 export interface JobComponents {
-  /** The agent's control socket. */
-  readonly socket: string
+  /** Reaches the agent's handlers. */
+  readonly transport: Transport
   readonly requester: Pick<Requester, 'list' | 'cancel' | 'delete' | 'overview'>
   readonly logger: Logger
 }
@@ -256,9 +257,9 @@ export class DashboardJob {
   }
 
   #collect({ args, ...settings }: JobSettings & RestartOptions): void {
-    const { socket, logger } = this.#components
+    const { logger } = this.#components
     const { name } = this.#stored
-    const running = this.#run({ args, mesh: { ...settings, ...(name && { name }), socket } })
+    const running = this.#run({ args, mesh: { ...settings, ...(name && { name }) } })
     const signal = this.#active?.abort.signal
     running
       .catch((error: unknown) => ({ log: errorText(error), isAborted: true }))
@@ -274,7 +275,7 @@ export class DashboardJob {
     const abort = new AbortController()
     signal?.throwIfAborted()
     signal?.addEventListener('abort', () => abort.abort(), { once: true })
-    const outcome = runJob(this.folder, request, abort.signal).finally(() => {
+    const outcome = runJob(this.folder, request, this.#components.transport, abort.signal).finally(() => {
       this.#active = undefined
     })
     this.#active = { abort, ended: outcome.catch(() => undefined) }

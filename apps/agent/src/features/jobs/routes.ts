@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import type { jobRoutes } from '@askee/client'
 import type { Uses } from '../../http/components.ts'
-import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 
 export function createJobHandlers({ jobs }: Uses<'jobs'>): RouteHandlers<typeof jobRoutes> {
   return {
@@ -13,7 +13,7 @@ export function createJobHandlers({ jobs }: Uses<'jobs'>): RouteHandlers<typeof 
       await jobs.get(params.id).addFile(query.role, query.path, body ?? Readable.from([]))
     },
     clearJobFiles: async ({ params, body }) => void (await jobs.get(params.id).clear(body.role)),
-    tryJob: ({ params, body }, reply) => jobs.get(params.id).try(body.args, createDisconnectSignal(reply)),
+    tryJob: ({ params, body, signal }) => jobs.get(params.id).try(body.args, signal),
     startJob: async ({ params, body }) => void (await jobs.get(params.id).start(body)),
     retryJob: async ({ params }) => void (await jobs.get(params.id).restart({ retryFailed: true })),
     changeJobVerification: async ({ params, body }) => void (await jobs.get(params.id).restart({}, body)),

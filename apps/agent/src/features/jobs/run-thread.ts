@@ -1,7 +1,7 @@
 /** The worker thread of `runJob`. It runs one job, and posts the outcome. Any message to it stops a trial. */
 import { join, sep } from 'node:path'
 import { parentPort, workerData } from 'node:worker_threads'
-import { createControlClient } from '@askee/client'
+import { createClient } from '@askee/client'
 import { errorText, toFileError } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import {
@@ -16,6 +16,7 @@ import {
 } from '@askee/jobs'
 import type { JobRunOutcome, JobThreadInput } from './run.ts'
 import { StopGate } from './stop-gate.ts'
+import { createThreadTransport } from './thread-transport.ts'
 
 const MAX_OUTPUT_LENGTH = 16 * 1024
 const MAX_LOG_LENGTH = 8 * 1024
@@ -33,7 +34,16 @@ const HIDDEN_NOTICES: readonly NoticeCode[] = [
   'written-files',
 ]
 
-const { folder, program, inputFolders, shared, args, mesh, gate: memory } = workerData as JobThreadInput
+const {
+  folder,
+  program,
+  inputFolders,
+  shared,
+  args,
+  mesh,
+  gate: memory,
+  agent,
+} = workerData as JobThreadInput
 const gate = new StopGate(memory)
 const stop = new AbortController()
 /** Whether a task's process may exist. It must be killed before the thread ends. */
@@ -60,21 +70,20 @@ function emit(event: JobEvent): void {
 }
 
 async function run(): Promise<boolean> {
-  const { socket: _, ...settings } = mesh ?? {}
   const options: RunOptions = {
     ...DEFAULT_RUN_OPTIONS,
     // An uploaded program must never run outside the sandbox.
     compare: false,
     isStaging: true,
     isAssuranceFixed: true,
-    ...settings,
+    ...mesh,
     ...(inputFolders.length > 0 && { inputDir: inputFolders }),
     ...(shared.length > 0 && { files: shared }),
     outputDir: join(folder, mesh === undefined ? 'trial' : 'results'),
   }
   // Tasks see each shared file at the relative path under which it was uploaded.
   const job = await planJob(program, args, options, { emit, root: join(folder, 'shared'), usesStdio: false })
-  if (mesh !== undefined) return runJobOnMesh(job, createControlClient(mesh.socket))
+  if (mesh !== undefined) return runJobOnMesh(job, createClient(createThreadTransport(agent)))
   mayHaveTask = true
   return (await runJobLocally(job, stop.signal)) === 0
 }

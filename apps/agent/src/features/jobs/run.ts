@@ -1,11 +1,12 @@
 import { realpath } from 'node:fs/promises'
 import { join, posix } from 'node:path'
-import { Worker } from 'node:worker_threads'
-import type { JobSettings, JobTrialRunView } from '@askee/client'
+import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
+import type { JobSettings, JobTrialRunView, Transport } from '@askee/client'
 import { AskeeError, errorText, systemTimers } from '@askee/core'
 import { releaseLocksOfThread } from '@askee/toolchain/cache'
 import type { JobFolder } from './folder.ts'
 import { StopGate } from './stop-gate.ts'
+import { serveThread } from './thread-transport.ts'
 
 /** How long a cancelled run may take to kill its task or finish its submission before its thread is terminated. */
 const STOP_TIMEOUT_MS = 10_000
@@ -13,11 +14,8 @@ const STOP_TIMEOUT_MS = 10_000
 export interface JobRunRequest {
   /** The arguments of the job's program. */
   readonly args: readonly string[]
-  /** The agent's control socket and the campaign's settings. Without them, the first input runs locally as a trial. */
-  readonly mesh?: { readonly socket: string; readonly name?: string; readonly retryFailed?: boolean } & Omit<
-    JobSettings,
-    'args'
-  >
+  /** The job's settings. Without them, the first input runs locally as a trial. */
+  readonly mesh?: { readonly name?: string; readonly retryFailed?: boolean } & Omit<JobSettings, 'args'>
 }
 
 /** The input of a job's thread. All paths are absolute. */
@@ -29,6 +27,8 @@ export interface JobThreadInput extends JobRunRequest {
   readonly shared: readonly string[]
   /** The memory of the thread's {@link StopGate}. */
   readonly gate: SharedArrayBuffer
+  /** Takes the thread's requests to the agent. */
+  readonly agent: MessagePort
 }
 
 /** `isAborted` is set if the run itself threw, as opposed to a task that failed. */
@@ -43,13 +43,18 @@ export type JobRunOutcome = Omit<JobTrialRunView, 'files'> & { readonly isAborte
 export async function runJob(
   folder: JobFolder,
   request: JobRunRequest,
+  transport: Transport,
   signal: AbortSignal,
 ): Promise<JobRunOutcome> {
   const gate = new StopGate()
-  const workerData: JobThreadInput = { ...request, ...(await listFiles(folder)), gate: gate.memory }
+  const files = await listFiles(folder)
   let outcome: JobRunOutcome = { succeeded: false, output: '', log: '' }
   if (signal.aborted) return outcome
-  const thread = new Worker(new URL('./run-thread.ts', import.meta.url), { workerData, execArgv: [] })
+  const { port1: requests, port2: agent } = new MessageChannel()
+  serveThread(requests, transport)
+  const workerData: JobThreadInput = { ...request, ...files, gate: gate.memory, agent }
+  const options = { workerData, transferList: [agent], execArgv: [] }
+  const thread = new Worker(new URL('./run-thread.ts', import.meta.url), options)
   const { threadId } = thread
   const terminate = (): void => void thread.terminate()
   let cancelTimer: (() => void) | undefined
@@ -76,7 +81,9 @@ export async function runJob(
   return outcome
 }
 
-async function listFiles(folder: JobFolder): Promise<Omit<JobThreadInput, keyof JobRunRequest | 'gate'>> {
+async function listFiles(
+  folder: JobFolder,
+): Promise<Omit<JobThreadInput, keyof JobRunRequest | 'gate' | 'agent'>> {
   const [program] = await folder.list('program')
   if (program === undefined) throw new AskeeError('job/no-program', 'the job has no program')
   // The run record has the path from the real output folder to each input, which must not depend on links above the job.

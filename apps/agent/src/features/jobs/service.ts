@@ -3,7 +3,7 @@ import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import type { JobSummaryView } from '@askee/client'
 import { AskeeError, confirmedTime, errorText, type Startable, toHex } from '@askee/core'
-import type { AgentContext } from '../../runtime/context.ts'
+import type { FeatureContext } from '../../runtime/context.ts'
 import type { DashboardJob, JobComponents } from './job.ts'
 
 /** Drafts (jobs that were never started) of this age are deleted when the next job is created. A restart deletes all drafts. */
@@ -11,19 +11,19 @@ const DRAFT_LIFETIME_MS = 24 * 3_600_000
 
 /** Manages the jobs in the data directory. Clients refer to a job only by an ID that this service issued. */
 export class JobService implements Startable {
-  readonly #context: AgentContext
+  readonly #context: FeatureContext
   readonly #components: JobComponents
   readonly #root: string
   readonly #jobs = new Map<string, DashboardJob>()
 
-  constructor(context: AgentContext, requester: JobComponents['requester']) {
-    const { paths, logger } = context
+  constructor(context: FeatureContext, requester: JobComponents['requester']) {
+    const { paths, logger, directRoutes } = context
     this.#context = context
-    this.#components = { socket: paths.socket, requester, logger }
+    this.#components = { transport: directRoutes.transport, requester, logger }
     this.#root = resolve(paths.jobs)
   }
 
-  /** Loads the jobs and resumes those that were running. Call it after the control server has started. */
+  /** Loads the jobs and resumes those that were running. */
   async start(): Promise<void> {
     if (!existsSync(this.#root)) return
     // Imported on first use, because a volunteer has no jobs.

@@ -1,5 +1,4 @@
 import { networkRoutes } from '@askee/client'
-import { createDisconnectSignal } from '../../http/register-routes.ts'
 import { defineFeature } from '../../runtime/feature.ts'
 import { PROOF_VERIFIERS } from '../trust/service.ts'
 import { trustStoreFeature } from '../trust/store-feature.ts'
@@ -30,9 +29,9 @@ export const networkFeature = defineFeature({
       relaySettings.set(body)
       return body
     },
-    testRelay: ({ body }, reply) => {
+    testRelay: ({ body, signal }) => {
       const stun = body.stun ?? init.stun
-      return mesh.testRelay(body.relay, { stun: stun ? [stun] : [], signal: createDisconnectSignal(reply) })
+      return mesh.testRelay(body.relay, { stun: stun ? [stun] : [], signal })
     },
   }),
 })

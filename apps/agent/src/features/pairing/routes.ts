@@ -2,7 +2,7 @@ import type { pairingRoutes } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { parsePairingCode } from '@askee/core/text'
 import type { Uses } from '../../http/components.ts'
-import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 import { startExampleJob } from './example-job.ts'
 import type { PairingService } from './service.ts'
 
@@ -13,8 +13,8 @@ export function createPairingHandlers({ pairing, jobs }: Components): RouteHandl
     pairing: () => ({ name: pairing.suggestName(), offer: pairing.view() }),
     startPairing: ({ body }) => pairing.open(body),
     cancelPairing: () => void pairing.cancel(),
-    redeemPairingCode: async ({ body }, reply) => {
-      const link = await pairing.redeem(body.code, body.name, createDisconnectSignal(reply))
+    redeemPairingCode: async ({ body, signal }) => {
+      const link = await pairing.redeem(body.code, body.name, signal)
       const warning = parsePairingCode(body.code)?.warning
       return { link, ...(warning && { warnings: [warning] }) }
     },

@@ -3,7 +3,7 @@ import type { NodeId } from '@askee/core'
 import { publicKeyFromNodeId } from '@askee/keys'
 import type { RecoveryCodeService } from '@askee/personality/lasting'
 import type { Uses } from '../../http/components.ts'
-import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 
 export function createPersonalityHandlers({
   personality,
@@ -30,13 +30,12 @@ export function createPersonalityHandlers({
       recoveryCodes.enable()
       return { shares }
     },
-    restorePersonality: ({ body }, reply) =>
-      recoveryCodes.restore(body, createDisconnectSignal(reply)).then(view),
+    restorePersonality: ({ body, signal }) => recoveryCodes.restore(body, signal).then(view),
     lastingFragment: recoveryCodes.view,
     recoveryCode: async () => ({ code: await recoveryCodes.createCode(), ...recoveryCodes.view() }),
     replaceRecoveryCode: async () => ({ code: await recoveryCodes.replaceCode(), ...recoveryCodes.view() }),
-    checkRecovery: ({ body }, reply) => recoveryCodes.check(body, createDisconnectSignal(reply)),
-    restoreComputer: ({ body }, reply) => recoveryCodes.restore(body, createDisconnectSignal(reply)),
+    checkRecovery: ({ body, signal }) => recoveryCodes.check(body, signal),
+    restoreComputer: ({ body, signal }) => recoveryCodes.restore(body, signal),
     withdrawLastingFragment: () => recoveryCodes.withdraw().then(recoveryCodes.view),
     partners: () => personality.partners(),
     partner: ({ params }) => personality.partner(params.node),

@@ -1,7 +1,6 @@
 import { homedir } from 'node:os'
 import { Readable } from 'node:stream'
 import { findJobOfCampaign, type QueuedJob, recordRoutes } from '@askee/client'
-import { createDisconnectSignal } from '../../http/register-routes.ts'
 import { defineFeature } from '../../runtime/feature.ts'
 import { AGENT_VERSION } from '../../version.ts'
 import { computeFeature } from '../compute/feature.ts'
@@ -25,8 +24,8 @@ export const recordsFeature = defineFeature({
         })
         return reply.type('application/zip').send(Readable.from(chunks, { objectMode: false }))
       },
-      async jobRecordListing({ params, body }, reply) {
-        const options = { ...body, signal: createDisconnectSignal(reply) }
+      async jobRecordListing({ params, body, signal }) {
+        const options = { ...body, signal }
         const { listRecord } = await loadRecordPackage()
         return listRecord(components(), jobOf(params.id), options)
       },

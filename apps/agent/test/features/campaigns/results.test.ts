@@ -4,7 +4,7 @@ import {
   Cluster,
   createCampaignSpec,
 } from '../../../../../packages/requester/test/cluster/support/cluster.ts'
-import { sendResultStream } from '../../../src/features/campaigns/results.ts'
+import { streamResultLines } from '../../../src/features/campaigns/results.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
 const cluster = new Cluster()
@@ -21,7 +21,7 @@ it('CMP-9 does not duplicate a result that is accepted while the stream of resul
     return overview(campaign)
   }
   const server = fastify()
-  registerRoutes(server, { results: (_, reply) => sendResultStream(reply, requester, id, false) })
+  registerRoutes(server, { results: ({ signal }) => streamResultLines(requester, id, false, signal) })
   const { body } = await server.inject({ method: 'GET', url: `/v1/campaigns/${id}/results` })
   await server.close()
   const events = body.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]))
@@ -50,7 +50,7 @@ it.for([
     }
     const server = fastify()
     registerRoutes(server, {
-      results: (_, reply) => sendResultStream(reply, requester as never, 'c' as never, withDoubts),
+      results: ({ signal }) => streamResultLines(requester as never, 'c' as never, withDoubts, signal),
     })
     const { body } = await server.inject({ method: 'GET', url: '/v1/campaigns/c/results' })
     await server.close()

@@ -19,7 +19,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { ensureCachedFolder } from '../../../../../packages/toolchain/src/cache.ts'
 import { compileModules } from '../../../../../test/fixtures/modules.ts'
 import { JobFolder } from '../../../src/features/jobs/folder.ts'
-import { runJob } from '../../../src/features/jobs/run.ts'
+import { type JobRunRequest, runJob } from '../../../src/features/jobs/run.ts'
 
 let directory: string
 let folder: JobFolder
@@ -33,6 +33,9 @@ afterEach(() => {
   vi.unstubAllEnvs()
   rmSync(directory, { recursive: true, maxRetries: 5 })
 })
+
+const runTrial = (request: JobRunRequest, signal: AbortSignal) =>
+  runJob(folder, request, () => Promise.reject(new Error('a trial needs no agent')), signal)
 
 const add = (role: JobFileRole, path: string, content: string | Buffer): Promise<void> =>
   folder.add(role, path, Readable.from([content]))
@@ -49,8 +52,7 @@ async function addPrefixProgram(input: string): Promise<void> {
 describe('the trial run of a job', () => {
   it('DSH-1 sees shared files at their uploaded paths, and logs no path of this machine', async () => {
     await addPrefixProgram('one')
-    const outcome = await runJob(
-      folder,
+    const outcome = await runTrial(
       { args: ['notes/head.txt', process.execPath] },
       new AbortController().signal,
     )
@@ -65,7 +67,7 @@ describe('the trial run of a job', () => {
 
   it('DSH-1 logs why a program cannot run', async () => {
     await add('program', 'empty.wasm', '')
-    const { succeeded, log } = await runJob(folder, { args: [] }, new AbortController().signal)
+    const { succeeded, log } = await runTrial({ args: [] }, new AbortController().signal)
     expect([succeeded, log]).toEqual([
       false,
       expect.stringMatching(/^askee: wasm\/malformed: empty\.wasm is not a WebAssembly module/),
@@ -75,7 +77,7 @@ describe('the trial run of a job', () => {
   it('DSH-1 kills its task when it is cancelled', async () => {
     await addPrefixProgram('*')
     const abort = new AbortController()
-    const outcome = runJob(folder, { args: ['notes/head.txt'] }, abort.signal)
+    const outcome = runTrial({ args: ['notes/head.txt'] }, abort.signal)
     // The result's name is reserved just before the task starts.
     await expect.poll(() => RunRecord.read(join(folder.path, 'trial')).size).toBe(1)
     abort.abort()
@@ -97,7 +99,7 @@ describe('the trial run of a job', () => {
       vi.stubEnv('ASKEE_CACHE', join(directory, 'cache'))
       await add('program', 'task.py', '')
       const abort = new AbortController()
-      const outcome = runJob(folder, { args: [] }, abort.signal)
+      const outcome = runTrial({ args: [] }, abort.signal)
       const [socket] = (await once(server, 'connection')) as [Socket]
       socket.on('error', () => undefined)
       onTestFinished(() => {

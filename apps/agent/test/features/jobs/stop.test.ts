@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import { Worker } from 'node:worker_threads'
+import { createSocketTransport } from '@askee/client'
 import { silentLogger, systemTimers } from '@askee/core'
 import type { CampaignSummary } from '@askee/requester'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -21,7 +22,11 @@ it.skipIf(process.platform === 'win32')(
       delete: async () => {},
       cancel: async (id: string) => void cancelled.push(id),
     }
-    const components = { socket: at('control.sock'), requester, logger: silentLogger }
+    const components = {
+      transport: createSocketTransport(at('control.sock'), at('.')),
+      requester,
+      logger: silentLogger,
+    }
     write('job/.keep', '')
     const job = DashboardJob.draft(components, at('job'), 0)
     await job.addFile('program', 'p.wasm', Readable.from([readFileSync(at('p.wasm'))]))
