@@ -19,6 +19,8 @@ import warnings
 import zipfile
 from unittest import mock
 
+from support.scripts import run_with_prelude
+
 import askee
 from askee._client.runtime import Runtime
 from askee._shipping import modules
@@ -121,65 +123,26 @@ class Fallbacks(Projects):
         super().setUp()
         self.install("bar", {"bar.py": "def track(items): threading.Thread().start()"})
 
-    def test_a_package_that_may_fail_is_left_to_a_complete_fallback_unless_it_is_named(self):
-        for code in (
-            "try: from bar import track\nexcept ImportError: track = iter",
-            "try: import bar as json\nexcept (OSError, ModuleNotFoundError): import json",
-            "try: import bar\nexcept: bar = None\nif bar: from bar import track",
-            "try: import bar; OK = True\nexcept ImportError: OK = False\nx = bar.track(y) if OK else y",
-            "try: import bar\nexcept ImportError: bar = None\ndef f():\n if not bar: return y\n bar.track(y)",
-            "try: import bar; x = bar.track(y)\nexcept ImportError: x = y",
-            "try: from bar import track\nexcept ImportError:\n def track(items): return items",
-            "try: from bar import print\nexcept ImportError: pass",
-            "track = iter\nwith suppress(ImportError): from bar import track",
-        ):
-            with self.subTest(code):
-                self.assertEqual(self.send(code), [])
-                (warning,) = self.warnings
-                self.assertRegex(warning, r"^bar is not sent.*may differ.*modules=\['bar'\]")
-                self.assertEqual((self.send(code, named=["bar"]), self.warnings), (["bar.py"], []))
-                self.assertEqual((self.send(code, excluded=["bar"]), self.warnings), ([], []))
+    def test_a_package_with_a_fallback_is_sent_unless_it_is_excluded(self):
+        code = "try: from bar import track\nexcept ImportError: track = iter"
+        self.assertEqual((self.send(code), self.warnings), (["bar.py"], []))
+        self.assertEqual((self.send(code, excluded=["bar"]), self.warnings), ([], []))
 
-    def test_a_package_is_sent_if_the_handler_is_no_fallback(self):
-        for code in (
-            "try: import bar\nexcept ImportError: raise RuntimeError('install bar')",
-            "try: import bar\nexcept ImportError: code = 1; sys.exit(code)",
-            "try: import bar\nexcept ImportError: print('install bar')",
-            "try: from bar import track\nexcept ImportError:\n def track(items): raise ImportError",
-            "try: import bar; bar.track(y)\nexcept ImportError: print('install bar'); return",
-            "try: import bar\nexcept ImportError: import older_bar as bar",
-            "try: import bar; value = bar.fit()\nexcept Exception: value = None",
-            "try: import bar\nexcept ImportError: bar = None\nimport bar",
-        ):
-            with self.subTest(code):
-                self.assertEqual((self.send(code), self.warnings), (["bar.py"], []))
-
-    def test_a_package_is_sent_if_later_code_needs_it(self):
-        for rest in (
-            "bar.track(y)",
-            "def f():\n if bar.size > 1: bar.track(y)",
-            "if bar: bar.reset()\nbar.track(y)",
-            "if bar is None: sys.exit('install bar')\nif bar: bar.track(y)",
-            "def f():\n if not OK: raise RuntimeError\n bar.track(y)",
-            "def f():\n if not OK:\n  print('install bar')\n  return 1\n bar.track(y)",
-            "if OK: bar.track(y)\nelse: print('install bar')",
-            "def f():\n if OK: return bar.track(y)\n raise ImportError",
-            "x = bar.track(y) if bar else None",
-            "assert OK\nif OK: bar.track(y)",
-            "",
-        ):
-            with self.subTest(rest):
-                code = f"try: import bar; OK = True\nexcept ImportError: bar = None; OK = False\n{rest}"
-                self.assertEqual((self.send(code), self.warnings), (["bar.py"], []))
-
-    def test_a_package_that_needs_nothing_unsupported_is_sent(self):
-        self.install("calm", {"calm.py": "def track(items): import json, absent"})
-        code = "try: from calm import track\nexcept ImportError: track = iter"
-        self.assertEqual((self.send(code), self.warnings), (["calm.py"], []))
-
-    def test_a_package_that_imports_compiled_code_later_may_fail(self):
-        self.install("lazy", {"lazy/__init__.py": "def track(): from . import _c", "lazy/_c.so": ""})
-        self.assertEqual(self.send("try: from lazy import track\nexcept ImportError: track = iter"), [])
+    def test_a_call_that_fails_in_an_optional_package_names_a_remedy_that_works(self):
+        script = """
+            def count(n):
+                try:
+                    from bar import track
+                except ImportError:
+                    track = iter
+                return sum(track(range(n)))
+            (result,) = unchecked(count, [3])
+            print(result.error.splitlines()[-1], result._exception, sep="\\n")
+            print(*unchecked(count, [3], exclude_modules=["bar"]).values())
+        """
+        lines = run_with_prelude(script, **{"site-packages/bar": "def track(items): raise OSError"})
+        self.assertEqual(["exclude_modules=['bar']" in line for line in lines].count(True), 2)
+        self.assertEqual(lines[-1], "3")
 
     def test_a_fallback_for_an_installed_package_that_cannot_run_causes_a_warning(self):
         self.install("fast", {"fast/__init__.py": "from . import _c", "fast/_c.so": ""})

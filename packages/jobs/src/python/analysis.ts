@@ -20,8 +20,8 @@ const listOf = <Item extends z.ZodType>(item: Item) => z.array(item).max(MAX_ITE
 const checksSchema = z.object({
   /** Those of the table's `methods` that the file calls. */
   methods: listOf(text),
-  /** The top-level modules whose failed import the file handles, with the fallback's imports and whether it does the whole work. */
-  fallbacks: listOf(z.object({ module: text, imports: listOf(text), isComplete: z.boolean() })),
+  /** The top-level modules whose failed import the file handles. */
+  fallbacks: listOf(text),
   pitfalls: listOf(z.object({ line: text, advice: text })),
   /** Whether the file may end the script early, or replace a function that fails in a task. */
   mayAvoidCalls: z.boolean(),

@@ -52,19 +52,6 @@ function listNamedPackages({ text }: Source, comment: RegExp): string[] {
   return [...text.matchAll(comment)].flatMap(([, list = '']) => list.match(/[\p{IDC}.-]+/gu) ?? [])
 }
 
-/** Returns the top-level modules for which a file has a fallback. One that needs an installed package is not complete. */
-function listFallbacks(
-  { checks }: Source,
-  isPresent: (top: string) => boolean,
-): Map<string, PackageImport['need']> {
-  return new Map(
-    checks?.fallbacks.map(({ module, imports, isComplete }) => [
-      module,
-      isComplete && imports.every(isPresent) ? 'replaceable' : 'guarded',
-    ]),
-  )
-}
-
 /**
  * Returns the script and the Python files in its folder that it imports, directly or transitively, and the files of the
  * installed packages that they need.
@@ -91,8 +78,6 @@ export async function findScriptAndImports(
   const excluded = new Set<string>()
   const isInRuntime = (top: string): boolean =>
     available === null || available.has(top) || top.startsWith('_')
-  const isPresent = (top: string): boolean =>
-    isInRuntime(top) || localModule(folder, top, false, () => {}).length > 0
   const wantsAdvice = !(await reader.read(script)).text.includes(NO_ADVICE)
   for (const [file, isAlwaysRun] of files) {
     const source = await reader.read(file, files.keys())
@@ -107,7 +92,6 @@ export async function findScriptAndImports(
       excluded.add(topOf(name))
       foreign.push({ name, need: 'excluded', label, isInScript })
     }
-    const fallbacks = listFallbacks(source, isPresent)
     for (const name of source.importsByName)
       if (available?.has(topOf(name)) === false)
         foreign.push({ name, need: 'optional', label, isInScript: false })
@@ -115,7 +99,7 @@ export async function findScriptAndImports(
       const [top, isRequired] = [topOf(name), isAlwaysRun && !isNested]
       if (seen.has(top)) continue
       const isAvailable = isInRuntime(top)
-      const optionalNeed = fallbacks.get(top) ?? 'optional'
+      const optionalNeed = source.checks?.fallbacks.includes(top) ? 'guarded' : 'optional'
       const local = excluded.has(top) ? [] : localModule(folder, top, isAvailable, emit)
       // Which modules of a package run is not known.
       for (const path of local) if (!files.has(path)) files.set(path, isRequired && local.length === 1)

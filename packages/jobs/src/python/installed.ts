@@ -18,11 +18,10 @@ import { createProgramError, parseAnswer, runNatively } from './shipping.ts'
 const PACKAGES_FOLDER = '/usr/local/lib/askee-packages'
 
 /**
- * A `named` package is sent whole, whatever its size, and an `excluded` one never. The code has a fallback for a `guarded` one,
- * and a complete fallback for a `replaceable` one, which is not sent if it may fail in a task. In this order, optional
- * packages do not use up the size limit.
+ * A `named` package is sent whole, whatever its size, and an `excluded` one never. The code has a fallback for a `guarded` one.
+ * In this order, optional packages do not use up the size limit.
  */
-export const NEEDS = ['excluded', 'named', 'required', 'optional', 'guarded', 'replaceable'] as const
+export const NEEDS = ['excluded', 'named', 'required', 'optional', 'guarded'] as const
 
 export interface PackageImport {
   readonly name: string

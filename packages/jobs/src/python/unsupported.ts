@@ -22,6 +22,9 @@ interface CallChecks {
 
 const { raw } = String
 const GUIDE = 'askee help researchers/python#pools-and-numba'
+/** Matches the first line of a traceback that is in a package from the researcher's Python. */
+const SENT_PACKAGE = /^ {2}File "[^"\n]*\/askee-packages\/(\w{1,100})/m
+const LACKS_MODULE = /^(?:ImportError|ModuleNotFoundError|AttributeError: module)\b/m
 const within = (module: string, names: string): string[] =>
   names.split(' ').map((name) => `${module}.${name}`)
 
@@ -126,7 +129,11 @@ const endOf = (stderr: Uint8Array): string => Buffer.from(stderr.subarray(-8192)
 /** Returns advice if the end of a failed task's standard error shows that it used something unsupported. */
 export function adviseOnUnsupported(stderr: Uint8Array): string | undefined {
   const end = endOf(stderr)
-  return UNSUPPORTED.find(({ error }) => end.match(error))?.advice
+  const advice = UNSUPPORTED.find(({ error }) => end.match(error))?.advice
+  const sent = advice !== undefined || LACKS_MODULE.test(end) ? SENT_PACKAGE.exec(end)?.[1] : undefined
+  if (sent === undefined) return advice
+  const exclusion = `If your code can do without ${sent}, add the line "# askee: exclude_modules=${sent}" to the script`
+  return advice === undefined ? exclusion : `${advice}. ${exclusion}`
 }
 
 /** Whether Python has ended with an exception, so that the exit code is no answer. */

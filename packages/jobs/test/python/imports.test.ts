@@ -111,24 +111,14 @@ it.runIf(hasPython)('WSM-8 a file in UTF-16 is refused if it always runs', async
   expect((await plan('m.py')).sent).toEqual(['m.py', 'wide.py'])
 })
 
-it.runIf(hasPython)(
-  'WSM-12 a package with a fallback is sent, unless it may fail and is not needed',
-  async () => {
-    install()
-    const guard = (name: string) => `try: import ${name}\nexcept ImportError: ${name} = None\n`
-    write({
-      'site-packages/busy.py': 'def run(): threading.Thread().start()',
-      'n.py': `${guard('busy')}if busy: busy.run()`,
-      'n1.py': `${guard('busy')}busy.run()`,
-      'n2.py': `${guard('plugin')}if plugin: plugin.run()`,
-    })
-    expect((await plan('n.py')).messages).toEqual([
-      expect.stringMatching(/^busy is not sent.*# askee: modules=busy/),
-    ])
-    expect((await plan('n1.py')).messages).toContainEqual(expect.stringMatching(/^Tasks get .*: busy /))
-    expect((await plan('n2.py')).messages).toContainEqual(expect.stringMatching(/^Tasks get .*: plugin /))
-  },
-)
+it.runIf(hasPython)('WSM-12 a package with a fallback is sent', async () => {
+  install()
+  write({
+    'site-packages/busy.py': 'def run(): threading.Thread().start()',
+    'n.py': 'try: import busy\nexcept ImportError: busy = None\nif busy: busy.run()',
+  })
+  expect((await plan('n.py')).messages).toEqual([expect.stringMatching(/^Tasks get .*: busy /)])
+})
 
 it.runIf(hasPython)('WSM-12 an excluded package is not sent', async () => {
   install()

@@ -129,3 +129,15 @@ it('WSM-11 explains an exception of a task, and does not take it for an answer',
   expect(adviseOnUnsupported(Buffer.from(ASYNCIO_FAILURE))).toContain('cannot run asyncio')
   expect([stderr, Buffer.from('no match\n')].map(hasTraceback)).toEqual([true, false])
 })
+
+it.for([
+  ["RuntimeError: can't start new thread", true],
+  ["ModuleNotFoundError: No module named '_ctypes'", true],
+  ['ValueError: empty', false],
+] as const)(
+  'WSM-12 names exclude_modules if a sent package lacks something in a task: %s',
+  ([error, isNamed]) => {
+    const stderr = Buffer.from(`  File "/usr/local/lib/askee-packages/busy/a.py", line 1, in run\n${error}`)
+    expect(adviseOnUnsupported(stderr)?.includes('# askee: exclude_modules=busy') ?? false).toBe(isNamed)
+  },
+)

@@ -34,6 +34,8 @@ class Limits:
         self.unsupported: list[Mapping[str, Any]] = self._table.get("unsupported", [])
         #: A warning about the job that may explain any exception in a task.
         self.failure_advice: str | None = None
+        #: The installed packages that are sent although the code may do without them.
+        self.optional: set[str] = set()
 
     def pitfalls(self, code: str) -> Iterator[tuple[str, str]]:
         """Yields the line and the advice for each pitfall in code without comments."""
@@ -57,6 +59,14 @@ class Limits:
 
     def advise(self, error: str, traceback: str) -> str | None:
         """Returns advice for an exception in a task, given its summary and its traceback."""
+        advice = self._advise_on_error(error, traceback)
+        package = next((top for top in re.findall(r"\.askee/(\w+)", traceback) if top in self.optional), None)
+        if package is None:
+            return advice
+        exclusion = f"If your code can do without {package}, pass exclude_modules=[{package!r}]"
+        return f"{advice}. {exclusion}" if advice else exclusion
+
+    def _advise_on_error(self, error: str, traceback: str) -> str | None:
         if error.startswith("FileNotFoundError"):
             return "A task has only the files that you send: askee.File(path) as its item, or files=[path] for all tasks"
         if error.startswith("ModuleNotFoundError") and "sklearn" not in error:

@@ -234,14 +234,12 @@ class Modules:
         return is_local(roots) and not self._packages.is_excluded(top)
 
     def _require_statements(self, tree: ast.AST, user: str, is_optional: bool) -> None:
-        """Requires what import statements name, except installed packages that are left to a fallback."""
-        fallbacks = self._find_fallbacks(tree)
+        # Code that may never run gets no warning about a package that it needs.
+        for top in () if is_optional else find_fallbacks(tree):
+            if not self._is_own(top, roots_of(top)):
+                self._packages.note_fallback(top)
         for imported in list_imports(tree):
-            is_complete = fallbacks.get(top_of(imported.name)) if imported.is_conditional else None
-            # Code that may never run gets no warning about a package that it needs.
-            is_judged = is_complete or (is_complete is False and not is_optional)
-            if not (is_judged and self._packages.leaves_to_fallback(imported.name, bool(is_complete))):
-                self.require(imported.name, user, is_optional or imported.is_conditional)
+            self.require(imported.name, user, is_optional or imported.is_conditional)
 
     def _require_imported_by_name(self, tree: ast.AST, user: str) -> None:
         """Requires, as optional, the installed packages in calls such as `import_module("a")`."""
@@ -249,23 +247,6 @@ class Modules:
             top = top_of(name)
             if not self._runtime.has(top) and any(map(is_installed, roots_of(top))):
                 self.require(name, user, is_optional=True)
-
-    def _find_fallbacks(self, tree: ast.AST) -> dict[str, bool]:
-        """
-        Returns the installed packages for which the code has a fallback, and whether each is complete.
-
-        An example is `ujson` in `try: import ujson as json` with `except ImportError: import json`.
-        A fallback is not complete if it needs an installed package itself.
-        """
-
-        def needs_package(top: str) -> bool:
-            return not self.is_available(top) and not self._is_own(top, roots_of(top))
-
-        return {
-            top: fallback.is_complete and not any(map(needs_package, fallback.imports))
-            for top, fallback in find_fallbacks(tree).items()
-            if needs_package(top)
-        }
 
     def _check_code(self, tree: ast.AST, user: str) -> None:
         """Warns once about the pitfalls of some code, and records whether it reads the clock."""
@@ -296,7 +277,9 @@ class Modules:
         except Unavailable as error:
             if not is_optional:
                 raise _missing(name, user, error) from None
-        if not is_optional:
+        if is_optional:
+            self.limits.optional.add(top_of(name))
+        else:
             self._settled_imports.add(name)
         self._copy_from_packages()
 

@@ -12,8 +12,8 @@ import json
 import sys
 from typing import Literal, TypedDict
 
+from .installed import top_of
 from .selection import Packages, Unavailable
-from .tracing import Absent
 
 #: How a script names a package that is to be sent whole.
 _NAMING = 'add the line "# askee: modules={}" to the script'
@@ -22,8 +22,8 @@ _NAMING = 'add the line "# askee: modules={}" to the script'
 class PackageImport(TypedDict):
     name: str
     #: An "excluded" package is never sent, and a "named" one is sent whole. The script may never import an
-    #: "optional" one. It has a fallback for a "guarded" one, and a complete fallback for a "replaceable" one.
-    need: Literal["excluded", "named", "required", "optional", "guarded", "replaceable"]
+    #: "optional" one. It has a fallback for a "guarded" one.
+    need: Literal["excluded", "named", "required", "optional", "guarded"]
 
 
 class Request(TypedDict):
@@ -65,18 +65,17 @@ def main() -> None:
 
 def _add(packages: Packages, wanted: PackageImport) -> str | None:
     """Adds what an import needs. Returns the problem if a task cannot import it."""
-    has_fallback = wanted["need"] in ("guarded", "replaceable")
+    name, need = wanted["name"], wanted["need"]
+    if need == "guarded":
+        packages.note_fallback(top_of(name))
     try:
-        if wanted["need"] == "excluded":
-            packages.exclude(wanted["name"])
-        elif has_fallback:
-            if not packages.leaves_to_fallback(wanted["name"], is_complete=wanted["need"] == "replaceable"):
-                packages.add(wanted["name"], is_optional=True)
-        elif wanted["need"] == "named":
-            packages.add_named(wanted["name"])
+        if need == "excluded":
+            packages.exclude(name)
+        elif need == "named":
+            packages.add_named(name)
         else:
-            packages.add(wanted["name"], is_optional=wanted["need"] == "optional")
+            packages.add(name, is_optional=need != "required")
     except Unavailable as error:
-        # Without the package, the script takes its fallback on this computer too.
-        return None if has_fallback and isinstance(error, Absent) else str(error)
+        # `Packages.warnings` reports a guarded package, unless this computer lacks it too.
+        return None if need == "guarded" else str(error)
     return None

@@ -45,23 +45,14 @@ def describe_private_files(private_paths: set[str], sent_paths: Iterable[str], n
         yield f"To send those of a package, {naming.format(package)}"
 
 
-def describe_fallbacks(can_run: Mapping[str, bool], sent_tops: Container[str], naming: str) -> Iterator[str]:
-    """
-    Warns of each installed top-level module whose fallback tasks will use, unlike this computer.
-
-    :param can_run: the modules with a fallback, and whether a task could import each
-    """
-    effect = "Tasks use your code's fallback for it, so their results may differ from yours"
-    for top in sorted(top for top in can_run if top not in sent_tops):
-        request = naming.format(top)
-        if can_run[top]:
-            yield (
-                f"{top} is not sent, because it may need what a task lacks. {effect}. To send it, {request}. "
-                "To hide this warning, write exclude_modules in place of modules"
-            )
-        else:
-            exclusion = request.replace("modules", "exclude_modules", 1)
-            yield f"{top} cannot run on volunteers. {effect}. To hide this warning, {exclusion}"
+def describe_fallbacks(unsent_tops: Iterable[str], naming: str) -> Iterator[str]:
+    """Warns of each installed top-level module whose fallback tasks will use, unlike this computer."""
+    for top in sorted(unsent_tops):
+        exclusion = naming.format(top).replace("modules", "exclude_modules", 1)
+        yield (
+            f"{top} cannot run on volunteers. Tasks use your code's fallback for it, so their results may "
+            f"differ from yours. To hide this warning, {exclusion}"
+        )
 
 
 def describe_version_conflicts(

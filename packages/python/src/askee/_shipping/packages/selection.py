@@ -30,7 +30,6 @@ from .environment import current_environment
 from .imports import When, imports_of
 from .installed import LIBRARY, is_installed, module_name, path_of, prefixes, top_of, top_of_path
 from .private_files import is_private
-from .risks import may_fail_in_task
 from .tracing import Sources, StandIns, Tracer, Unavailable
 from .unused_imports import STAND_IN_FILES
 
@@ -110,8 +109,8 @@ class Packages:
         self._unusable: set[Distribution] = set()
         #: For the summary: the labels of the projects that sent code needs, and that cannot be sent.
         self._left_out: set[str] = set()
-        #: The installed top-level modules for which the job's code has a fallback, and whether each can run.
-        self._fallbacks: dict[str, bool] = {}
+        #: The installed top-level modules for which the job's code has a fallback.
+        self._guarded: set[str] = set()
         #: The modules that were searched for optional imports.
         self._explored: set[str] = set()
         #: The error of each name that was passed to `add`, or None if it was added.
@@ -127,24 +126,11 @@ class Packages:
     def is_excluded(self, top: str) -> bool:
         return top in self._tracer.excluded
 
-    def leaves_to_fallback(self, name: str, is_complete: bool) -> bool:
-        """
-        Records an import that has a fallback. Returns whether to leave it out instead of calling `add`.
-
-        Sending the package gives the native result, so it stays only if it may fail and is not needed.
-
-        :param is_complete: whether the code does its whole work without the package
-        """
-        top = top_of(name)
-        if top in _TOOLS or self.is_excluded(top) or self._environment.find(top) is None:
-            return False
-        try:
-            sources = self._tracer.trace(name.removesuffix(".*"))
-        except Unavailable:
-            self._fallbacks[top] = False
-            return True
-        self._fallbacks.setdefault(top, True)
-        return is_complete and may_fail_in_task(sources, self._environment, self._tracer)
+    def note_fallback(self, top: str) -> None:
+        """Records that the job's code goes on without a module. `warnings` names it if it is not sent."""
+        is_wanted = not (top in _TOOLS or self.is_excluded(top) or self._has(top))
+        if is_wanted and self._environment.find(top):
+            self._guarded.add(top)
 
     def add(self, name: str, is_optional: bool = False) -> None:
         """Adds what the import of `name` needs. Raises `Unavailable`, and then adds nothing."""
@@ -216,7 +202,7 @@ class Packages:
     def warnings(self) -> list[str]:
         """Returns the reasons why these packages may give other results in a task."""
         return [
-            *describe_fallbacks(self._fallbacks, self.tops, self._naming),
+            *describe_fallbacks(self._guarded - self.tops, self._naming),
             *describe_version_conflicts(list(self._sent_bytes()), self._python_version, self._versions),
         ]
 

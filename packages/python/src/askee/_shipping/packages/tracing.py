@@ -77,10 +77,6 @@ class Unavailable(Exception):
         self.chain = chain
 
 
-class Absent(Unavailable):
-    """The researcher's own Python cannot import the module either."""
-
-
 class StandIns:
     """The import statements that are replaced, because they would fail and only functions need them."""
 
@@ -307,4 +303,4 @@ def _not_installed(remedy: str) -> Unavailable:
 
 def _absence(advice: str) -> Unavailable:
     remedy = "Install the project that provides it, or activate the environment that has it"
-    return Absent(f", which neither the volunteers' Python nor {sys.executable} has. {remedy}. {advice}")
+    return Unavailable(f", which neither the volunteers' Python nor {sys.executable} has. {remedy}. {advice}")

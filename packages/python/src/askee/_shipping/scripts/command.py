@@ -61,17 +61,11 @@ class Pitfall(TypedDict):
     advice: str
 
 
-class Fallback(TypedDict):
-    module: str
-    imports: list[str]
-    isComplete: bool
-
-
 class Checks(TypedDict):
     """What only a complete syntax tree shows."""
 
     methods: list[str]
-    fallbacks: list[Fallback]
+    fallbacks: list[str]
     pitfalls: list[Pitfall]
     mayAvoidCalls: bool
     needsNumba: bool
@@ -135,10 +129,7 @@ def _check(tree: ast.Module, is_script: bool, table: Table) -> Checks:
     _blank_strings(nodes)
     return Checks(
         methods=[method for method in limits.methods if method in called],
-        fallbacks=[
-            Fallback(module=top, imports=found.imports, isComplete=found.is_complete)
-            for top, found in find_fallbacks(tree).items()
-        ],
+        fallbacks=sorted(find_fallbacks(tree)),
         pitfalls=[Pitfall(line=line, advice=advice) for line, advice in limits.pitfalls(_unparse(tree))],
         mayAvoidCalls=may_avoid_calls(tree, nodes),
         needsNumba=needs_numba(nodes),
