@@ -73,6 +73,8 @@ export const HIDDEN_COMMANDS: CommandLoaders = {
   'dial-stdio': async () => (await import('./commands/agent/tunnel.ts')).createDialStdioCommand,
   tunnel: async () => (await import('./commands/agent/tunnel.ts')).createTunnelCommand,
   'compare-values': async () => (await import('./commands/programs/runtime.ts')).createCompareValuesCommand,
+  'python-helper': async () =>
+    (await import('./commands/programs/python-helper.ts')).createPythonHelperCommand,
 }
 
 /** Imports the command with this name, if there is one. */

@@ -34,7 +34,9 @@ it('CLI-1 askee --help shows about a dozen commands, which all exist', async () 
 
 it('CLI-1 askee help --all lists every command once, grouped by audience', async () => {
   const { text } = await help('help', '--all')
-  expect([...commandsIn(text), 'compare-values', 'dial-stdio', 'tunnel'].sort()).toEqual(names.toSorted())
+  expect([...commandsIn(text), 'compare-values', 'dial-stdio', 'python-helper', 'tunnel'].sort()).toEqual(
+    names.toSorted(),
+  )
   expect(commandsIn(text.split('\n\n').find((group) => group.startsWith('For operators')))).toContain('fleet')
 })
 

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { AGENT_LOG_FILE, AGENT_PROCESS_FILE, type AgentProcessRecord, inspectProcess } from '@askee/client'
-import { DISK_RESERVE } from '@askee/core'
 import { toolchainCachePath } from '@askee/toolchain/cache'
 import { describe, expect, it, vi } from 'vitest'
 import { buildOnce } from '../../../test/fixtures/build-once.ts'
@@ -150,7 +149,7 @@ report("none.sock", "running")`
     )
   })
 
-  it("OPS-9 agrees with the command on the disk's reserve, the cache's folder and the record of the agent's process", async () => {
+  it("OPS-9 agrees with the command on the cache's folder and the record of the agent's process", async () => {
     const { at, write } = await createResearcherFixture()
     const running: Required<AgentProcessRecord> = {
       pid: process.pid,
@@ -169,14 +168,13 @@ report("none.sock", "running")`
     const code = `import os
 from askee._client.resume import ledger as _ledger
 from askee._client import process as _process
-from askee._client import snapshot as _snapshot
 os.environ.update(ASKEE_CACHE="", HOME=${JSON.stringify(homedir())})
-print(_snapshot._RESERVE_SHARE, _snapshot._MAX_RESERVE_BYTES, _ledger._cache_folder())
+print(_ledger._cache_folder())
 print(_process.explain_move(pathlib.Path("running")))
 for name in ("running", "moved", "crashed"):
     print(_process.explain_absence(pathlib.Path(name)))`
     expect(await python(at('.'), code)).toEqual([
-      `${DISK_RESERVE.share} ${DISK_RESERVE.maxBytes} ${toolchainCachePath({})}`,
+      toolchainCachePath({}),
       expect.stringMatching(/installation was moved.*askee serve/),
       expect.stringContaining("control='other.sock'"),
       expect.stringContaining(`moved from ${at('gone')}`),

@@ -130,7 +130,7 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
 
   it('WSM-12 raise no alarm for absent paths, the system, results and folders that were sent whole', async () => {
     const missed = ['absent', '/etc/passwd', '/tmp', 'out', '\0'].map((path) => `missed-${hex(path)}`)
-    const listed = ['.', 'data', './/**/*.csv', '../other'].map((path) => `listed-${hex(path)}`)
+    const listed = ['data', './/d*/*.csv', '../other'].map((path) => `listed-${hex(path)}`)
     const { run, at, write } = await createStudy({ 'study/data/a.csv': '1', 'other/b.csv': '2' }, () => [
       ...missed,
       ...listed,
@@ -140,6 +140,17 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
     const { text } = await run({ files: ['data', '../other'], compare: 'warn', compareWith: at('native') })
     expect(text).not.toContain('n=2')
     expect(text).toMatch(/: no difference$/m)
+  })
+
+  it('WSM-12 name a folder from elsewhere, or a withheld file, that changes what a glob finds', async () => {
+    const files = { 'study/data/a.csv': '1', 'study/data/deep/keys.txt': '1', 'other/b.csv': '2' }
+    for (const [pattern, expected] of [
+      ['**/*.csv', 'where a task also has other/b.csv'],
+      ['**/*.txt', 'data/deep/keys.txt is withheld'],
+    ]) {
+      const { run } = await createStudy(files, () => [`listed-${hex(`.//${pattern}`)}`])
+      expect((await run({ files: ['data', '../other'] })).text).toContain(expected)
+    }
   })
 
   it('WSM-12 cannot control a terminal', async () => {

@@ -15,6 +15,11 @@ export function usageError(message: string | Phrase, reason?: UsageDetails['reas
   return new AskeeError('cli/usage', withFlags(message), details)
 }
 
+/** A usage error for which the Python package documents a code of its own. */
+export function usageErrorWithCode(pythonCode: string, message: string): AskeeError {
+  return new AskeeError('cli/usage', message, { pythonCode })
+}
+
 export function createUnreadableFileError(path: string, error: unknown): AskeeError {
   const { code } = error as NodeJS.ErrnoException
   const unreadable = (why: string): AskeeError => usageError(`cannot read ${path}: ${why}`)

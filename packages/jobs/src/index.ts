@@ -39,7 +39,6 @@ export { assertWithinInvitationLimits, resolveCampaignTerms } from './campaign/t
 export { reportVolunteerWarnings } from './campaign/volunteer-warnings.ts'
 export { formatWhyHint, listObstacleNotices, listWaitNotices, WaitReporter } from './campaign/wait-notices.ts'
 export { describeWaits } from './campaign/wait-reasons.ts'
-export { SAMPLING } from './comparison/rules.ts'
 export { compareValues } from './comparison/values.ts'
 export { createUnreadableFileError } from './errors.ts'
 export {
@@ -75,9 +74,14 @@ export { readModule, TEMPLATE_BUILD_COMMANDS } from './program/read.ts'
 export { readCallResults, summarizeCalls } from './python/answers.ts'
 export { omitPackages } from './python/archive.ts'
 export { fetchFunctionResults, type ItemResult, isFunctionJob } from './python/function-results.ts'
+export { answerPython } from './python/helper.ts'
 export { findRuntimeLicenses } from './python/licenses.ts'
-export { describeOmittablePackages } from './python/packages.ts'
-export { findRuntime, type InterpreterRuntime, listRuntimeContents } from './python/runtime.ts'
+export {
+  describeRuntime,
+  findRuntime,
+  type InterpreterRuntime,
+  listRuntimeContents,
+} from './python/runtime.ts'
 export {
   fetchJobResults,
   type JobPart,

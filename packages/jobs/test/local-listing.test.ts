@@ -1,8 +1,9 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { LocalListings } from '../src/results/local-listing.ts'
+import { createPathMatcher, LocalListings } from '../src/results/local-listing.ts'
+import { createPathGuard } from '../src/results/testable-paths.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-listing-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -23,5 +24,19 @@ it.for([
   'WSM-12 a local listing matches a pattern as Python does, in bounded time (%#)',
   ([pattern, expected]) => {
     expect([...new LocalListings(() => true).find(folder, pattern)]).toEqual(expected)
+    const paths = [LONG, 'b.csv', 'c1.txt', 'run', 'run/d.csv', 'run/deep/e.csv']
+    expect(paths.filter(createPathMatcher(pattern))).toEqual(expected)
   },
 )
+
+it('WSM-12 the network, the system and settings are not even tested', () => {
+  const paths = [
+    '/net/server/a',
+    '/proc/self/root/net/a',
+    '/ETC/a',
+    join(homedir(), '.config/a'),
+    join(folder, 'a'),
+  ]
+  const mayTest = createPathGuard(folder)
+  expect(paths.filter(mayTest)).toEqual([join(folder, 'a')])
+})

@@ -5,9 +5,8 @@ import { afterAll, beforeEach, expect, it } from 'vitest'
 import { CommonFiles, type CommonFilesInit } from '../src/inputs/common-files.ts'
 import { context, emit } from './context.ts'
 
-/** `test_sent_folders.py` runs the same examples through the Python package. */
 const EXAMPLES: Record<'withheld' | 'sent', Record<string, string>> = JSON.parse(
-  readFileSync(new URL('../../python/tests/private_folder.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('private-folder.json', import.meta.url), 'utf8'),
 )
 
 const top = mkdtempSync(join(tmpdir(), 'askee-private-'))

@@ -15,7 +15,7 @@ os.mkdir("old")
 for name in ("old/a.txt", "a.txt"):
     Path(name).write_text("7")
 def check(*ways, **options):
-    unsent = askee._client.comparison.unsent.UnsentPaths({})
+    unsent = askee._client.sent_files.UnsentPaths(options.get("files", []))
     for result in unchecked(lambda way: way() and None, ways, batch_size=len(ways), **options):
         text = result.error or unsent.explain(result) or "silent"
         print(re.sub(r".*'(.*?)',? (which|was not sent).*", r"\\1", text))

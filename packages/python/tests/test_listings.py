@@ -3,7 +3,7 @@
 import contextlib
 import os
 import pathlib
-import random
+import sys
 import tempfile
 import unittest
 from unittest import mock
@@ -11,9 +11,7 @@ from unittest import mock
 from support.scripts import run_with_prelude
 
 from askee._campaign import Result
-from askee._client.comparison import listing
-from askee._client.comparison.listing import _matches
-from askee._client.comparison.unsent import UnsentPaths
+from askee._client.sent_files import UnsentPaths
 
 FILES = ("a.csv", "b.txt", "data/c.csv", "data/deep/d.csv", "data/notes.txt", "main.py", ".hidden/e.csv")
 
@@ -29,10 +27,10 @@ class Listings(unittest.TestCase):
             path.parent.mkdir(parents=True, exist_ok=True)
             path.touch()
 
-    def explain(self, listed, sent, created=(), withheld=()):
-        paths = UnsentPaths({name: self.folder / name for name in sent})
-        paths._script_folder = self.folder
-        paths.add_withheld_entries([self.folder / name for name in withheld])
+    def explain(self, listed, sent, created=(), code=()):
+        with mock.patch.object(sys, "path", [str(self.folder)]):
+            paths = UnsentPaths(sent)
+        paths.add_code(code, [])
         return paths.explain(Result(0, None, files=dict.fromkeys(created, b""), _listed_folders=(listed,)))
 
     def test_a_glob_depends_only_on_its_matches(self):
@@ -42,15 +40,6 @@ class Listings(unittest.TestCase):
         self.assertIn("'b.txt' was not sent", self.explain(".//*.txt", ["a.csv"]))
         self.assertIn("'data/c.csv' was not sent", self.explain(".//*/*.csv", ["a.csv"]))
         self.assertIn("'data/deep/d.csv' was not sent", self.explain("/data//**/*.csv", ["data/c.csv"]))
-
-    def test_neither_a_repeated_pattern_nor_a_repeated_wildcard_adds_work(self):
-        content = listing.FolderContent(self.folder, lambda _: False, lambda _: True)
-        with mock.patch.object(listing, "_matches", return_value=False) as matches:
-            for _ in range(2):
-                list(content.find_lacking("**/" * 300 + "x"))
-        calls = [(names, *parts) for (names, parts), _ in matches.call_args_list]
-        self.assertEqual({call[1:] for call in calls}, {("**", "x")})
-        self.assertEqual(len(calls), len(set(calls)))
 
     def test_a_plain_listing_depends_on_every_entry_but_code_and_hidden_ones(self):
         self.assertIsNone(self.explain(".", ["a.csv", "b.txt", "data/c.csv"]))
@@ -68,43 +57,33 @@ class Listings(unittest.TestCase):
     def test_a_module_that_lists_its_own_folder_lacks_even_the_sent_files(self):
         self.assertIn("Use the relative path 'a.csv'", self.explain("/.askee//*.csv", ["a.csv"]))
 
+    def test_a_package_that_lists_its_own_folder_lacks_only_what_was_not_sent(self):
+        self.assertIsNone(self.explain("/.askee/data//*.csv", [], code=["data/c.csv"]))
+        self.assertIn(
+            "'data/c.csv' was not sent", self.explain("/.askee/data//*.csv", [], code=["data/a.py"])
+        )
+
     def test_a_withheld_entry_is_found_deep_in_a_sent_folder(self):
-        text = self.explain(".//**/*.csv", ["a.csv", "data"], withheld=["data/deep/d.csv"])
-        self.assertIn("'data/deep/d.csv' is withheld", text)
+        pathlib.Path("data/deep/keys.csv").write_text("1")
+        self.assertIn("'data/deep/keys.csv' is withheld", self.explain(".//**/*.csv", ["a.csv", "data"]))
 
     def test_a_file_from_elsewhere_is_named_if_a_glob_mixes_it_with_the_folders_own(self):
         os.chdir("data")
-        sent = {"a.csv": self.folder / "a.csv", "b.txt": self.folder / "b.txt"}
-        paths = UnsentPaths({**sent, "c.csv": self.folder / "data/c.csv"})
-
-        def explain(listed):
-            return paths.explain(Result(0, None, _listed_folders=(listed,)))
-
-        self.assertIn(
-            f"also has 'a.csv', which is sent from {sent['a.csv'].as_posix()!r}", explain(".//*.csv")
-        )
-        self.assertIsNone(explain(".//b*"))
-        self.assertIsNone(explain(".//c*"))
+        sent = ["../a.csv", "../b.txt", "c.csv"]
+        expected = f"also has 'a.csv', which is sent from {(self.folder / 'a.csv').as_posix()!r}"
+        self.assertIn(expected, self.explain(".//*.csv", sent))
+        self.assertIsNone(self.explain(".//b*", sent))
+        self.assertIsNone(self.explain(".//c*", sent))
 
     def test_a_folder_beside_the_working_folder_is_found_although_a_task_has_no_parent_folder(self):
         os.chdir("data/deep")
-        text = UnsentPaths({}).explain(Result(0, None, _missed_paths=("/notes.txt",)))
+        text = UnsentPaths([]).explain(Result(0, None, _missed_paths=("/notes.txt",)))
         self.assertRegex(text, "looked for '.*/data/notes.txt'.* was not sent")
 
-    def test_a_report_leads_to_no_other_folder(self):
+    def test_a_pattern_leads_to_no_other_folder(self):
         os.chdir("data/deep")
-        for listed in ("..", "..//*", ".//../*", "x/../..//*", "d.csv/../..", "//", "///../*"):
+        for listed in (".//../*", "d.csv//../../*", "//", "///../*"):
             self.assertIsNone(self.explain(listed, [], created=["d.csv"]), listed)
-
-    def test_a_pattern_matches_what_pathlib_finds(self):
-        draw = random.Random(1)
-        files = [pathlib.Path(name) for name in FILES]
-        for _ in range(300):
-            folders = draw.choices(["**", "*", "d*", "data", "?eep"], k=draw.randrange(4))
-            parts = [*folders, draw.choice(["*", "*.csv", "[a-c].*"])]
-            found = set(pathlib.Path().glob("/".join(parts)))
-            expected = [file for file in files if file in found]
-            self.assertEqual([file for file in files if _matches(file.parts, parts)], expected, parts)
 
 
 class Tasks(unittest.TestCase):

@@ -1,5 +1,6 @@
 """Tests that askee.map reports the paths that a call missed, and whether it read the date (WSM-12)."""
 
+import contextlib
 import os
 import pathlib
 import struct
@@ -16,8 +17,8 @@ from askee._client.answers import read_answers
 from askee._client.comparison.causes import suggest_checks
 from askee._client.comparison.difference import Difference
 from askee._client.comparison.sample import _why_unknown
-from askee._client.comparison.unsent import UnsentPaths
 from askee._client.comparison.verdict import Outcome
+from askee._client.sent_files import UnsentPaths
 from askee._guest import codec, observation
 from askee._guest.paths import MAX_PATHS
 from askee._guest.wire import ANSWER_FILE
@@ -189,25 +190,14 @@ class Unsent(unittest.TestCase):
         (warning,) = run(script, **{"data/a": "", "data/index": ""})
         self.assertRegex(warning, "'data/index.py'.*askee.File")
 
-    def test_paths_of_the_network_the_system_and_settings_are_not_even_tested(self):
-        paths = (
-            "//server/share/a",
-            "/net/server/a",
-            "/x/../proc/self/root/net/a",
-            "/etc/a",
-            "/tmp/.config/a",
-        )
-        with mock.patch("os.path.lexists", return_value=False) as lexists:
-            UnsentPaths({}).explain(Result(0, None, _missed_paths=paths))
-        tested = [call.args[0] for call in lexists.call_args_list]
-        elsewhere = [path.as_posix() for path in tested if not path.is_relative_to(pathlib.Path.cwd())]
-        self.assertEqual([path for path in elsewhere if not path.endswith("/tmp/.config/a")], [])
-
     def test_a_report_never_leads_to_the_advice_to_send_secrets_or_the_whole_project(self):
         secrets = (".env", "credentials.json", ".ssh/id_rsa", "id_rsa", "a/server.pem", "secrets/a.b.csv")
-        with mock.patch("os.path.lexists", return_value=True):
+        with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):
+            for secret in map(pathlib.Path, secrets):
+                secret.parent.mkdir(exist_ok=True)
+                secret.touch()
             for path in (*secrets, "..", "", ".", "/", "a/..", "/tmp/."):
-                text = UnsentPaths({}).explain(Result(0, None, _missed_paths=(path,)))
+                text = UnsentPaths([]).explain(Result(0, None, _missed_paths=(path,)))
                 self.assertNotIn("files=", text)
                 self.assertRegex(text, "task reported this path.*volunteers can read")
 
@@ -244,8 +234,8 @@ class Unsent(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             file = pathlib.Path(folder, "a\x7f.txt")
             file.touch()
-            text = UnsentPaths({"data": file.parent}).explain(Result(0, None, _missed_paths=(str(file),)))
-        self.assertIn(r"Use the relative path 'data/a\x7f.txt'", text)
+            text = UnsentPaths([folder]).explain(Result(0, None, _missed_paths=(str(file),)))
+        self.assertIn(rf"Use the relative path '{file.parent.name}/a\u007f.txt'", text)
 
 
 class AbsolutePaths(unittest.TestCase):

@@ -1,43 +1,8 @@
-"""
-Tests that a folder in files= is sent without its hidden and key-like files (WSM-12).
+"""Tests that a folder in files= is sent without its hidden and key-like files (WSM-12)."""
 
-packages/jobs/test/private-files.test.ts runs the same examples through the `askee` command's code.
-"""
-
-import json
-import pathlib
-import tempfile
 import unittest
 
 from support.scripts import run_with_prelude
-
-from askee._shipping.files import user_files
-
-EXAMPLES = json.loads(pathlib.Path(__file__).with_name("private_folder.json").read_text())
-
-
-class Selection(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.data, self.other = pathlib.Path(folder.name, "data"), pathlib.Path(folder.name, ".other")
-        for name, text in {**EXAMPLES["withheld"], **EXAMPLES["sent"]}.items():
-            for path in (self.data / name, self.other / name):
-                path.parent.mkdir(parents=True, exist_ok=True)
-                path.write_text(text)
-
-    def test_only_private_files_are_withheld_also_from_a_hidden_folder(self):
-        for folder in (self.data, self.other):
-            files = user_files([folder])
-            self.assertEqual(set(files), {f"{folder.name}/{name}" for name in EXAMPLES["sent"]})
-            self.assertEqual(len(files.withheld), len(EXAMPLES["withheld"]))
-
-    def test_a_named_file_keeps_its_place_in_its_folder(self):
-        (self.data / ".ssh/known_hosts").write_text("x")
-        named = [self.data / ".env", self.other / ".env", self.data / ".ssh/config"]
-        files = user_files([self.data, self.other, *named])
-        self.assertLessEqual({"data/.env", ".other/.env", "data/.ssh/config"}, files.keys())
-        self.assertIn(self.data / ".ssh/known_hosts", files.withheld)
 
 
 class Warnings(unittest.TestCase):
@@ -63,3 +28,16 @@ class Warnings(unittest.TestCase):
         )
         self.assertEqual(named, "[True]")
         self.assertRegex(dry_run, r"^\['data/a\.csv', '<inputs>'\] these hidden .* data.\.env")
+
+    def test_a_name_is_no_pattern_and_each_refusal_has_its_code(self):
+        script = """
+            os.chdir("study")
+            print(*askee.dry_run(abs, [0], files=["[a].py"]))
+            for files in (["*.py"], ["a.py", "../a.py"]):
+                try:
+                    askee.dry_run(abs, [0], files=files)
+                except askee.AskeeError as error:
+                    print(error.code)
+        """
+        lines = run_with_prelude(script, **dict.fromkeys(["a", "study/a", "study/[a]"], ""))
+        self.assertEqual(lines, ["[a].py <inputs>", "askee/cannot-read", "wasi/input"])

@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path'
 import { AskeeError, orUndefined } from '../errors.ts'
 import { MIB } from '../units.ts'
 
-/** Large writes leave this share of a disk free, up to `maxBytes`. The Python client's snapshots repeat these values. */
+/** Large writes leave this share of a disk free, up to `maxBytes`. */
 export const DISK_RESERVE = { share: 0.05, maxBytes: 500e6 } as const
 const MAX_UNCHECKED_BYTES = 4 * MIB
 

@@ -12,8 +12,9 @@ import { fromRoot, tryStat } from './files.ts'
 import { createInputReader } from './find.ts'
 import { checkLinks } from './links.ts'
 import { expandInputs } from './patterns.ts'
-import { PrivateFiles } from './private-files.ts'
+import { listFoldersAbove, PrivateFiles } from './private-files.ts'
 import { createDuplicatePathError, type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
+import { COMMAND_WORDING, FUNCTION_WORDING, type Wording } from './wording.ts'
 
 /** Up to this total size, common files are embedded in each task's input. Unlike an image, that works with all Askee versions. */
 export const MAX_INLINE_FILE_BYTES = 64 * 1024
@@ -21,7 +22,7 @@ export const MAX_INLINE_FILE_BYTES = 64 * 1024
 const MAX_BASE_NAMES = 10_000
 /** Version control folders, which are never sent to volunteers. */
 const PRIVATE_FOLDERS = ['.git', '.hg', '.svn']
-/** Marks the folder in which the Python package has laid out a function's files. It has already chosen what to withhold. */
+/** Marks the folder in which the Python package has laid out a function's files. What is private was withheld before that. */
 const FUNCTION_SCRIPT = '.askee/main.py'
 
 /** A file of a shared image. With `bytes`, its `source` is only a unique name, and is not read. */
@@ -44,9 +45,14 @@ export interface CommonFilesInit {
   readonly followLinks?: boolean | undefined
   /** Whether the job itself has written a file in an earlier run. Such a file is left out too. */
   readonly isOwnOutput?: (path: string) => boolean
+  /** Whether `names` is `files=` of a Python function: it has no patterns and no pipes, and a file has only one path. */
+  readonly isFunction?: boolean
 }
 
 type Filter = (source: string) => boolean
+
+const wordingOf = ({ isFunction }: CommonFilesInit): Wording =>
+  isFunction ? FUNCTION_WORDING : COMMAND_WORDING
 
 function createSkipFilter({ outputDir, isOwnOutput }: CommonFilesInit, isPrivate: Filter): Filter {
   const output = outputDir && resolve(outputDir)
@@ -69,6 +75,7 @@ export class CommonFiles {
   readonly skips: Filter
   /** Whether a local path is a hidden or key-like entry of a sent folder, or lies below one. It accesses no file. */
   readonly isWithheld: Filter
+  readonly wording: Wording
   readonly #created = systemClock.now()
   /** The user's files that are sent in the image. */
   readonly #shared: readonly MountedFile[]
@@ -83,12 +90,9 @@ export class CommonFiles {
   /** @throws AskeeError `cli/usage` for a missing file, a link that leads outside, or two files with one path */
   static async find(init: CommonFilesInit, context: JobContext): Promise<CommonFiles> {
     const folders: string[] = []
-    const listed = await expandInputs(
-      init.names,
-      context.emit,
-      (folder) => folders.push(folder),
-      context.root,
-    )
+    const listed = init.isFunction
+      ? init.names
+      : await expandInputs(init.names, context.emit, (folder) => folders.push(folder), context.root)
     // A result that is named outright is wanted, such as a model whose training continues.
     const named = new Set(init.names.map((name) => fromRoot(context.root, name)))
     const files = listed.filter((path) => named.has(path) || !init.isOwnOutput?.(path))
@@ -97,12 +101,12 @@ export class CommonFiles {
     const isStaged = init.names[0] === '.' && tryStat(fromRoot(context.root, FUNCTION_SCRIPT)) !== undefined
     const privateFiles = new PrivateFiles(isStaged ? [] : all)
     const examine = createSkipFilter(init, (source) => privateFiles.examine(source))
-    if (init.followLinks !== true) checkLinks(all, examine, context)
+    if (init.followLinks !== true) checkLinks(all, examine, wordingOf(init), context)
     // This examines every entry, also behind a link. A folder that cannot be read is reported when it is sent.
     for (const path of isStaged ? [] : all)
       orUndefined(() => [...walkFiles(resolve(path), '', () => {}, examine)])
     const common = new CommonFiles(files, folders, init, privateFiles, context)
-    const withheld = privateFiles.describe(context.root)
+    const withheld = privateFiles.describe(context.root, common.wording)
     if (withheld !== undefined) context.emit(warning('skipped-path', withheld))
     return common
   }
@@ -114,6 +118,7 @@ export class CommonFiles {
     privateFiles: PrivateFiles,
     { root, emit }: JobContext,
   ) {
+    this.wording = wordingOf(init)
     this.isWithheld = (source) => privateFiles.isWithheld(source)
     this.skips = createSkipFilter(init, this.isWithheld)
     const files = (init.code ?? []).filter(({ path, source }) => this.#add(path, source))
@@ -126,18 +131,21 @@ export class CommonFiles {
       for (const one of new Set([typed, relative(root, source)]))
         if (isAbsolute(one) || one.startsWith('..'))
           this.#moved.push([one.replaceAll(sep, '/').replace(/\/$/, ''), path || '.'])
-      const isPipe = tryStat(source)?.isFIFO() === true
+      const isPipe = !init.isFunction && tryStat(source)?.isFIFO() === true
       if (isPipe && this.#add(path, source)) piped.push({ path, bytes: createInputReader(source)() })
       for (const file of isPipe ? [] : walkFiles(source, path, emit, this.skips))
         if (this.#add(file.path, file.source)) files.push(file)
       this.#paths.set(source, path || '.')
     }
     this.files = files
-    const all = [...files, ...this.#baseNames(new Set(named.map((path) => resolve(path))))]
+    const all = init.isFunction
+      ? files
+      : [...files, ...this.#baseNames(new Set(named.map((path) => resolve(path))))]
     this.mounted = all
     const isSmall =
+      !init.isFunction &&
       all.reduce((sum, { path, size }) => sum + path.length + size, 0) <=
-      (init.inlineBytes ?? MAX_INLINE_FILE_BYTES)
+        (init.inlineBytes ?? MAX_INLINE_FILE_BYTES)
     this.inline = [
       ...(isSmall ? all : []).map(({ path, source }) => ({ path, bytes: createInputReader(source)() })),
       ...piped,
@@ -200,6 +208,12 @@ export class CommonFiles {
   /** Returns the path at which a task sees a local file or folder, or undefined if it is not sent. */
   pathOf(source: string): string | undefined {
     return this.#paths.get(source)
+  }
+
+  /** Like `pathOf`, but also for a subfolder of a sent folder, and for a file that has appeared there since. */
+  findPathOf(source: string): string | undefined {
+    const sent = [source, ...listFoldersAbove(source)].find((one) => this.#paths.has(one))
+    return sent && posix.join(this.#paths.get(sent) ?? '', relative(sent, source).replaceAll(sep, '/'))
   }
 
   /** Rewrites an argument such as `/data/ref.fa` or `--db=../db/nt` to the path that it has in a task. */

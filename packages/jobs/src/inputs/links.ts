@@ -4,10 +4,11 @@ import { lstatSync, realpathSync } from 'node:fs'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { orUndefined } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
-import { usageError } from '../errors.ts'
+import { usageErrorWithCode } from '../errors.ts'
 import { type JobContext, warning } from '../events.ts'
 import { commonParentFolder } from '../results/names.ts'
 import { listFolder, tryStat } from './files.ts'
+import type { Wording } from './wording.ts'
 
 /** Matches the names that shells give to pipes and redirections. */
 const DESCRIPTOR = /^\/(?:dev\/(?:stdin$|fd\/)|proc\/)/
@@ -20,6 +21,7 @@ const DESCRIPTOR = /^\/(?:dev\/(?:stdin$|fd\/)|proc\/)/
 export function checkLinks(
   named: readonly string[],
   skips: (source: string) => boolean,
+  wording: Wording,
   { root, emit }: JobContext,
 ): void {
   const top = resolve(root)
@@ -31,8 +33,9 @@ export function checkLinks(
   const describe = (path: string, real: string): string =>
     escapeTerminalText(`${isBelow(path, top) ? relative(top, path) : path} leads to ${real}`)
   const refusal = (link: string, real: string): Error =>
-    usageError(
-      `the link ${describe(link, real)}, outside what you named. Remove the link, or let volunteers read its target with --follow-links. Nothing was sent.`,
+    usageErrorWithCode(
+      'askee/outside-link',
+      `the link ${describe(link, real)}, outside what you named. Remove the link, or ${wording.followLink}. Nothing was sent.`,
     )
   const allowed = new Set(targets.values())
   for (const [path, real] of targets) {

@@ -1,31 +1,49 @@
-/** Withholds the hidden and key-like entries of sent folders. `_shipping/packages/private_files.py` does so for functions. */
-import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs'
-import { dirname, isAbsolute, relative, resolve, sep } from 'node:path'
+/** Withholds the hidden and key-like files of sent folders and packages, for programs, scripts and functions. */
+import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
+import { dirname, relative, resolve, sep } from 'node:path'
 import { orUndefined } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { tryStat } from './files.ts'
+import { isWithin } from './task-paths.ts'
+import type { Wording } from './wording.ts'
 
-/** The only definition of the rule. */
-const PATTERNS = new URL('../../../python/src/askee/_shipping/packages/private_patterns.py', import.meta.url)
+const { raw } = String
+/** The hidden names that belong to data, and hold no secret. */
+const HARMLESS_NAMES = [
+  // Zarr and NCZarr cannot read a dataset without these.
+  'z(?:array|attrs|group|metadata)|ncz(?:arr|array|attr|group)',
+  // Checkpoints of PyTorch, and the checksums of Hadoop and Spark.
+  raw`metadata|[^/]+\.crc`,
+  // What Git, macOS and Askee's own output folders leave beside data.
+  raw`git(?:attributes|ignore|keep)|DS_Store|askee-(?:copies\.jsonl|run\.jsonl?|tables)`,
+]
+/** This and `KEY_LIKE_PATH` see a path such as `/keys/a.pem`. */
+const HIDDEN_PATH = new RegExp(raw`/\.(?!(?:${HARMLESS_NAMES.join('|')})$)`, 'i')
+const TELLING_WORD =
+  'credential|secret|password|passwd|netrc|(?:api|access|private)[_-]?key|service[_-]?account'
+const DATA_SUFFIX = 'cfg|conf|csv|dat|ini|json|pickle|pkl|properties|toml|txt|xml|ya?ml'
+const KEY_LIKE_PATH = new RegExp(
+  [
+    raw`\.(?:env|jks|kdbx|key|keystore|keytab|p12|pfx|ppk)$`,
+    '/id_(?:dsa|ecdsa|ed25519|rsa)$',
+    // Such as `/aws_credentials.json`, `/secrets/prod.yaml`, `/auth.token` and `/keys.txt`, but not `/secrets.html` or `/tokens.txt`.
+    raw`(?:[/_.-](?:${TELLING_WORD})s?(?:[/_-][^\s./]*)?|[/_.-]token|/keys?)(?:\.(?:${DATA_SUFFIX}))?$`,
+  ].join('|'),
+  'i',
+)
+/** Matches the heading of a private key and the start of the key. In JSON, the line end is escaped. */
+const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY(?: BLOCK)?-----(?:\s|\\[rn])+[\w+/]{4}/
+/** Matches a name that is hidden, or that only the content could clear of suspicion. */
+const SUSPICIOUS_NAME =
+  /^\.(?!\.$)|^id_|\.(?:env|jks|kdbx|keystore|keytab|p12|pem|pfx|ppk)$|credential|secret|passw|netrc|service[_-]?account|(?:^|[_.-]|api|access|private)(?:keys?|token)(?:\.|$)/i
 /** A key is near the beginning of its file. */
 const SEARCHED_BYTES = 16 * 1024
 /** The most paths that a message lists. */
 const MAX_LISTED = 10
 
-let patterns: Record<'hidden' | 'keyLike' | 'privateKey', RegExp> | undefined
-
-function readPatterns(): NonNullable<typeof patterns> {
-  const source = readFileSync(PATTERNS, 'utf8')
-  const read = (name: string, flags: string): RegExp => {
-    const verbose = new RegExp(`^${name} = r"""([^]*?)"""`, 'm').exec(source)?.[1]
-    if (verbose === undefined) throw new Error(`expected the pattern ${name} in ${PATTERNS}`)
-    return new RegExp(verbose.replace(/#.*|\s/g, ''), flags)
-  }
-  return {
-    hidden: read('HIDDEN_PATH', 'i'),
-    keyLike: read('KEY_LIKE_PATH', 'i'),
-    privateKey: read('PRIVATE_KEY', ''),
-  }
+/** Judges by its text alone whether a path may hold a secret. This opens no file, so it suspects more than is withheld. */
+export function mayBePrivate(path: string): boolean {
+  return path.split(/[\\/]/).some((name) => SUSPICIOUS_NAME.test(name) || KEY_LIKE_PATH.test(`/${name}`))
 }
 
 /**
@@ -33,13 +51,12 @@ function readPatterns(): NonNullable<typeof patterns> {
  * @param path its path below the named folder, with a leading slash
  */
 function isPrivate(path: string, source: string): boolean {
-  patterns ??= readPatterns()
-  const [isHidden, found] = [patterns.hidden.test(path), tryStat(source)]
+  const [isHidden, found] = [HIDDEN_PATH.test(path), tryStat(source)]
   if (found === undefined) return isHidden
   if (found.isDirectory()) return isHidden && orUndefined(() => readdirSync(source).length) !== 0
   // An empty file reveals nothing, and neither does a pipe, which must not be opened.
   if (!found.isFile() || found.size === 0 || (path.endsWith('.py') && !isHidden)) return false
-  return isHidden || patterns.keyLike.test(path) || patterns.privateKey.test(readBeginning(source))
+  return isHidden || KEY_LIKE_PATH.test(path) || PRIVATE_KEY.test(readBeginning(source))
 }
 
 /** Returns nothing for an unreadable file, which is reported when it is sent. */
@@ -54,7 +71,7 @@ function readBeginning(source: string): string {
   }
 }
 
-function* listFoldersAbove(path: string): Generator<string> {
+export function* listFoldersAbove(path: string): Generator<string> {
   for (let below = path; dirname(below) !== below; below = dirname(below)) yield dirname(below)
 }
 
@@ -95,14 +112,56 @@ export class PrivateFiles {
   }
 
   /** Names the withheld entries and the way to send one. Returns undefined if there are none. */
-  describe(root: string): string | undefined {
+  describe(root: string, wording: Wording): string | undefined {
     const withheld = [...this.#verdicts].flatMap(([path, isWithheld]) => (isWithheld ? path : [])).sort()
     if (withheld.length === 0) return undefined
-    const shown = withheld.slice(0, MAX_LISTED).map((path) => {
-      const inside = relative(root, path)
-      return escapeTerminalText(isAbsolute(inside) || inside.split(sep)[0] === '..' ? path : inside)
-    })
-    const rest = withheld.length > MAX_LISTED ? ` and ${withheld.length - MAX_LISTED} more` : ''
-    return `these hidden or key-like files are withheld, so tasks do not see them: ${shown.join(', ')}${rest}. If volunteers may read one, add its path to --files`
+    const shown = listPaths(withheld.map((path) => (isWithin(path, root) ? relative(root, path) : path)))
+    return `these hidden or key-like files are withheld, so tasks do not see them: ${shown}. If volunteers may read one, add its path to ${wording.files}`
   }
+}
+
+/**
+ * Decides which files of the chosen Python packages stay on this computer.
+ * @param files each file's path below a folder of `sys.path`, and its local path
+ * @param named the paths of those whose package the user has named, which are all sent
+ * @returns the paths that are withheld, and the sentences that list the private files
+ */
+export function withholdFromPackages(
+  files: readonly (readonly [path: string, source: string])[],
+  named: readonly string[],
+  wording: Wording,
+): { withheld: string[]; sentences: string[] } {
+  const isNamed = new Set(named)
+  const paths = files.flatMap(([path, source]) => (isPrivateInPackage(path, source) ? path : [])).sort()
+  const { sent = [], withheld = [] } = Object.groupBy(paths, (path) =>
+    isNamed.has(path) ? 'sent' : 'withheld',
+  )
+  const sentences: string[] = []
+  if (sent.length > 0)
+    sentences.push(`Volunteers can read these hidden or key-like files of named packages: ${listPaths(sent)}`)
+  if (withheld[0] !== undefined)
+    sentences.push(
+      `These hidden or key-like files are withheld: ${listPaths(withheld)}`,
+      `To send those of a package, ${wording.nameModule(packageOf(withheld[0]))}`,
+    )
+  return { withheld, sentences }
+}
+
+/** Both `lab/a.pem` and `lab-1.0.dist-info/a.pem` belong to the package `lab`. */
+export function packageOf(path: string): string {
+  return path.replace(/[/-].*/s, '')
+}
+
+/** The package's own name does not count. */
+function isPrivateInPackage(path: string, source: string): boolean {
+  const [, top = '', below] = /^([^/]*)(\/.*)$/s.exec(path) ?? []
+  if (below === undefined) return false
+  // A project's description may show a key as an example, so only the names of metadata count.
+  if (top.endsWith('-info')) return HIDDEN_PATH.test(below) || KEY_LIKE_PATH.test(below)
+  return isPrivate(below, source)
+}
+
+function listPaths(paths: readonly string[]): string {
+  const rest = paths.length > MAX_LISTED ? ` and ${paths.length - MAX_LISTED} more` : ''
+  return escapeTerminalText(paths.slice(0, MAX_LISTED).join(', ')) + rest
 }

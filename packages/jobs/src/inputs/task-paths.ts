@@ -1,7 +1,8 @@
-import { realpathSync } from 'node:fs'
+import { lstatSync, realpathSync } from 'node:fs'
 import { basename, isAbsolute, join, relative, resolve, sep } from 'node:path'
+import { orUndefined } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
-import { createUnreadableFileError, usageError } from '../errors.ts'
+import { createUnreadableFileError, usageErrorWithCode } from '../errors.ts'
 import { type Emit, warning } from '../events.ts'
 import { listFolder, tryStat } from './files.ts'
 
@@ -18,9 +19,13 @@ export interface MountedFile {
  * it is the base name. Volunteers thus never learn the names of parent folders.
  */
 export function toTaskPath(source: string, root: string): string {
-  const path = relative(root, source)
-  const isOutside = isAbsolute(path) || path.split(sep)[0] === '..'
-  return isOutside ? basename(resolve(source)) : path.replaceAll(sep, '/')
+  return isWithin(source, root) ? relative(root, source).replaceAll(sep, '/') : basename(resolve(source))
+}
+
+/** Whether a local path is the folder, or lies below it. */
+export function isWithin(path: string, folder: string): boolean {
+  const rest = relative(folder, path)
+  return !isAbsolute(rest) && rest.split(sep)[0] !== '..'
 }
 
 /**
@@ -35,7 +40,8 @@ export function* walkFiles(
   skips: (source: string) => boolean = () => false,
   above: readonly string[] = [],
 ): Generator<MountedFile> {
-  const found = tryStat(source)
+  // A broken link in a folder is skipped, like any other entry that is no file.
+  const found = tryStat(source) ?? (above.length > 0 ? orUndefined(() => lstatSync(source)) : undefined)
   if (found === undefined) throw createUnreadableFileError(source, { code: 'ENOENT' })
   if (found.isFile()) yield { path, source, size: found.size }
   else if (!found.isDirectory())
@@ -54,5 +60,8 @@ export function* walkFiles(
 }
 
 export function createDuplicatePathError(path: string): Error {
-  return usageError(`two files of one task are called ${escapeTerminalText(path)}: rename one`)
+  return usageErrorWithCode(
+    'wasi/input',
+    `two files of one task are called ${escapeTerminalText(path)}: rename one`,
+  )
 }

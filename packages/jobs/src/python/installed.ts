@@ -8,7 +8,9 @@ import { join } from 'node:path'
 import { ensureCachedFolder } from '@askee/toolchain/cache'
 import { z } from 'zod'
 import { tryStat } from '../inputs/files.ts'
+import { withholdFromPackages } from '../inputs/private-files.ts'
 import type { MountedFile } from '../inputs/task-paths.ts'
+import { COMMAND_WORDING } from '../inputs/wording.ts'
 import { findNativeProgram } from '../program/native-program.ts'
 import type { PythonLimits } from './limits.ts'
 import { type InterpreterRuntime, listRuntimeContents } from './runtime.ts'
@@ -31,6 +33,8 @@ export interface PackageImport {
 const answerSchema = z.object({
   /** Each file's path below a folder of `sys.path`, and its local path. */
   files: z.array(z.tuple([z.string(), z.string()])),
+  /** The paths of those whose package the user has named. */
+  named: z.array(z.string()),
   /** The path of each of them that has stand-ins for imports, and in base64 what is sent in its place. */
   rewritten: z.array(z.tuple([z.string(), z.base64()])),
   /** For each import, null or why it would fail, as the rest of a sentence that ends with the module's name. */
@@ -41,7 +45,8 @@ const answerSchema = z.object({
   warnings: z.array(z.string()),
 })
 
-export interface InstalledPackages extends Omit<z.infer<typeof answerSchema>, 'files' | 'rewritten'> {
+export interface InstalledPackages
+  extends Omit<z.infer<typeof answerSchema>, 'files' | 'named' | 'rewritten'> {
   readonly files: readonly MountedFile[]
 }
 
@@ -78,15 +83,17 @@ export async function selectPackages(
     )
     const { data: answer } = answerSchema.safeParse(parseAnswer(stdout))
     if (answer === undefined) throw createProgramError()
+    const { withheld, sentences } = withholdFromPackages(answer.files, answer.named, COMMAND_WORDING)
     const sources = new Map(answer.files)
     for (const [path, base64] of answer.rewritten)
       sources.set(path, await storeInCache(Buffer.from(base64, 'base64'), signal))
+    for (const path of withheld) sources.delete(path)
     const files = [...sources].map(([path, source]) => ({
       path: `${PACKAGES_FOLDER}/${path}`,
       source,
       size: tryStat(source)?.size ?? 0,
     }))
-    return { ...answer, files }
+    return { ...answer, files, summary: [answer.summary ?? [], sentences].flat().join('. ') || null }
   } catch (error) {
     signal?.throwIfAborted()
     return withoutPackages(`${executable} failed: ${(error as Error).message}`)

@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { AskeeError, errorText, isDiskFull } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { toolchainCachePath } from '@askee/toolchain/cache'
 import { type DownloadListener, fetchWheel, type PinnedWheel } from '@askee/toolchain/wheel'
+import { SAMPLING } from '../comparison/rules.ts'
 import { createUnreadableFileError, usageError } from '../errors.ts'
 import { type JobContext, note } from '../events.ts'
 import { listFolder, tryStat } from '../inputs/files.ts'
@@ -13,6 +14,7 @@ import { listZipEntries } from './archive.ts'
 import { deriveRuntime } from './edits.ts'
 import { LAUNCHER } from './launcher.ts'
 import { type PythonLimits, pythonLimits } from './limits.ts'
+import { describeOmittablePackages } from './packages.ts'
 
 /** The default runtime: CPython for WASI with NumPy, SciPy, pandas and scikit-learn. It runs only in the sandbox. */
 const DEFAULT_RUNTIME: PinnedWheel = {
@@ -43,7 +45,7 @@ export interface InterpreterRuntime {
   /** The arguments that precede the script's path. */
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
-  /** The folder in which the Python package caches snapshots. Only the default runtime can start from one. */
+  /** The folder that caches snapshots. Only the default runtime can start from one. */
   readonly snapshots?: string
 }
 
@@ -92,7 +94,7 @@ export async function findRuntime(
   const args = ['/usr/local/bin/python.wasm', '-c', LAUNCHER]
   // The Python package identifies the runtime by this folder's name.
   const version = basename(dirname(module)).split('-').at(-1)
-  const snapshots = join(toolchainCachePath(), `python-snapshots-${version}`)
+  const snapshots = resolve(toolchainCachePath(), `python-snapshots-${version}`)
   return { module, library, args, env, ...(path === undefined && { snapshots }) }
 }
 
@@ -129,6 +131,21 @@ function moduleAt(path: string): string {
   throw usageError(
     `--runtime: ${escapeTerminalText(path)} has no python.wasm; name the interpreter's module itself`,
   )
+}
+
+/** Returns what the Python package needs to know about a runtime. */
+export async function describeRuntime(runtime: InterpreterRuntime): Promise<object> {
+  const { module: path, args, env, snapshots } = runtime
+  const omittable = isDefaultRuntime(path) ? describeOmittablePackages() : undefined
+  return {
+    path,
+    args,
+    env,
+    snapshots,
+    omittable,
+    sampling: SAMPLING,
+    ...(await listRuntimeContents(runtime)),
+  }
 }
 
 export async function listRuntimeContents({ library, module }: InterpreterRuntime): Promise<RuntimeContents> {

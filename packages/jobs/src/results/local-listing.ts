@@ -61,11 +61,26 @@ export class LocalListings {
   }
 }
 
-/** Returns a test of whether a pattern of Python's `glob` matches a name in the folder at which it starts. */
-export function createNameMatcher(pattern: string): (name: string) => boolean {
-  const [segment = '', ...deeper] = pattern.replace(/^(?:\*\*\/)+/, '').split('/')
-  const elements = parseSegment(segment)
-  return (name) => deeper.length === 0 && matches(elements, [...name])
+/** Returns a test of whether a pattern of Python's `glob` matches a relative path. It never backtracks. */
+export function createPathMatcher(pattern: string): (path: string) => boolean {
+  // A repeated `**` matches nothing more, but would cost time.
+  const segments = pattern
+    .split('/')
+    .filter((segment, at, all) => segment !== '**' || all[at - 1] !== '**')
+    .map((segment) => (segment === '**' ? undefined : parseSegment(segment)))
+  return (path) => {
+    const names = path.split('/').map((name) => [...name])
+    /** The numbers of leading names that the segments so far can match, in ascending order. */
+    let counts = [0]
+    for (const segment of segments) {
+      const [least] = counts
+      if (least === undefined) return false
+      counts = segment
+        ? counts.flatMap((at) => (at < names.length && matches(segment, names[at] ?? []) ? at + 1 : []))
+        : [...names.keys(), names.length].slice(least)
+    }
+    return counts.includes(names.length)
+  }
 }
 
 /** Unlike a regular expression, this never takes exponential time, because it returns only to the last `*`. */

@@ -1,4 +1,5 @@
 /** Turns the reports of a job's tasks into warnings: docs/internals/execution.md, "What a task reports". */
+import { dirname, resolve } from 'node:path'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import type { TaskReport } from '@askee/wasi'
 import { type JobNotice, note, warning } from '../events.ts'
@@ -174,7 +175,7 @@ export class TaskReports {
     this.#unsentPaths ??= new UnsentPaths(
       context.root,
       invocation.common,
-      source.isInterpreter ? program : undefined,
+      source.isInterpreter ? { type: 'script', folder: dirname(resolve(program)) } : { type: 'program' },
     )
     const { inputPaths, attached } = invocation.commandOf(task)
     const own = [...inputPaths, ...attached.keys()]

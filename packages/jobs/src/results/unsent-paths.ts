@@ -1,78 +1,110 @@
 /**
- * Finds the paths that a task has missed although this computer has them. `_client/comparison/unsent.py` does so for functions.
+ * Finds the paths that a task has missed although this computer has them, for programs, scripts and functions.
  *
  * The paths come from volunteers. They are only tested and listed, never opened, and never on a network. A volunteer may also
  * invent one, so no message advises sending a path that looks private.
  */
-import { lstatSync, readFileSync } from 'node:fs'
+import { lstatSync } from 'node:fs'
 import { homedir } from 'node:os'
-import { dirname, isAbsolute, join, parse, posix, relative, resolve, sep } from 'node:path'
+import { basename, dirname, extname, join, parse, posix, relative, resolve, sep } from 'node:path'
 import { getOrInsert, orUndefined, shellQuote } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import type { TaskReport } from '@askee/wasi'
 import type { CommonFiles } from '../inputs/common-files.ts'
 import { tryRealPath } from '../inputs/links.ts'
-import type { MountedFile } from '../inputs/task-paths.ts'
+import { mayBePrivate, packageOf } from '../inputs/private-files.ts'
+import { isWithin, type MountedFile } from '../inputs/task-paths.ts'
 import { findSourceRoot } from '../python/aliases.ts'
-import { createNameMatcher, LocalListings } from './local-listing.ts'
+import { createPathMatcher, LocalListings } from './local-listing.ts'
+import { createPathGuard } from './testable-paths.ts'
 
-/** These folders hold the system and its settings, or lead to other computers. */
-const FOREIGN_FOLDERS =
-  '/bin /dev /etc /lib /proc /run /sbin /sys /usr /Library /System /afs /net /Network /Volumes'.split(' ')
-/** Matches the types of Linux's network file systems. */
-const NETWORK_TYPE = /^(?:9p|afs|autofs|beegfs|ceph|cifs|fuse\.|gpfs|lustre|nfs|smb)/
-/** The home folder of a script. */
+/** The home folder of a script or function. */
 const TASK_HOME = '/tmp'
-/** Matches a name that is hidden, or may belong to a key or a password. */
-const PRIVATE_NAME =
-  /^\.(?!\.$)|^id_|\.(?:env|jks|kdbx|keystore|keytab|p12|pem|pfx|ppk)$|credential|secret|passw|netrc|service[_-]?account|(?:^|[_.-]|api|access|private)(?:keys?|token)(?:\.|$)/i
+/** The folder of a function's task with the modules that are sent. */
+const CODE_FOLDER = '.askee'
 const CODE = /\.(?:py|pyc|ipynb|wasm)$/
 /** A task may have some of these entries as its own files. */
-const MAX_UNSENT_ENTRIES = 20
+const MAX_UNSENT_ENTRIES = 1000
+const MAX_MOVED_FILES = 10_000
 const CREATED =
   'The task then created it, and cannot change a sent file. If it is an old output, move it away'
 const CAUTION =
   "A volunteer's task reported this path. It may hold secrets, and volunteers can read what is sent"
+const WITHHELD = 'is withheld because it may hold secrets. If volunteers may read it,'
+
+/** Where a job's code is on this computer. */
+export type JobCode =
+  | { readonly type: 'program' }
+  | { readonly type: 'script'; readonly folder: string }
+  | {
+      readonly type: 'function'
+      /** The folder of the script that has sent the function. */
+      readonly folder: string
+      /** The files of its modules and packages, by their paths below the task's folder of code. */
+      readonly sent: readonly string[]
+      readonly withheld: readonly string[]
+    }
 
 /** What a single task has besides the common files. */
 export interface TaskFiles {
   /** The local path of its input. */
-  readonly input: string | null
+  readonly input?: string | null
   /** The paths in the task of its input and attached files or folders. */
-  readonly own: readonly string[]
+  readonly own?: readonly string[]
+  /** The local folder of each `askee.File` in a function's item, by its path in the task. */
+  readonly itemFolders?: ReadonlyMap<string, string>
   readonly created: readonly string[]
+}
+
+/** The local paths that a path in a task may stand for. */
+interface Candidates {
+  /** Below the folders from which the task's files come. */
+  readonly translated: readonly string[]
+  readonly literal: string | undefined
+  readonly inHome: string | undefined
+  /** A task works in the root folder, which is its own parent. So `Path("../data").resolve()` is `/data` there. */
+  readonly above: readonly string[]
 }
 
 /** Compares the reports of one job's tasks with this computer's files. */
 export class UnsentPaths {
   readonly #root: string
   readonly #common: CommonFiles
-  readonly #listings = new LocalListings((path) => this.#mayTest(path) && !this.#common.skips(path))
-  readonly #isScript: boolean
-  /** The files that a task has in its own folder, but this computer has elsewhere. */
-  readonly #moved: readonly MountedFile[]
-  readonly #avoided: readonly string[]
+  readonly #code: JobCode
+  readonly #mayTest: (path: string) => boolean
+  readonly #listings = new LocalListings((path) => this.#mayReport(path))
   /** For each folder that every task has, the local folders that its files come from. */
   readonly #folders = new Map<string, Set<string>>()
+  /** The paths in a task of a function's code files and their folders. */
+  readonly #codePaths: ReadonlySet<string>
   /** The folder of a script outside the working directory. Its tasks have it as their own folder. */
   readonly #scriptFolder: string | undefined
+  /** The files that a task has in or below its own folder, but this computer has elsewhere. */
+  readonly #moved: readonly MountedFile[]
   /** The first entries that were not sent, by a folder's path in a task and here. */
   readonly #unsentEntries = new Map<string, { entries: readonly string[]; isWhole: boolean }>()
+  /** The result of `#explainMoved`, by pattern. */
+  readonly #intruders = new Map<string, string | undefined>()
   #isTruncated = false
 
-  constructor(root: string, common: CommonFiles, script: string | undefined) {
+  constructor(root: string, common: CommonFiles, code: JobCode) {
     this.#root = resolve(root)
     this.#common = common
-    this.#isScript = script !== undefined
-    this.#moved = listMovedFiles(common, this.#root)
-    this.#avoided = listAvoidedFolders(this.#root)
+    this.#code = code
+    this.#mayTest = createPathGuard(this.#root)
+    const sent = code.type === 'function' ? code.sent : []
+    this.#codePaths = new Set(sent.flatMap((path) => withFolders(`${CODE_FOLDER}/${path}`)))
     this.#scriptFolder =
-      script && !isWithin(resolve(script), this.#root) ? dirname(resolve(script)) : undefined
+      code.type === 'script' && !isWithin(code.folder, this.#root) ? code.folder : undefined
+    const homes = [this.#root, ...(this.#scriptFolder ? [this.#scriptFolder] : [])]
+    this.#moved = common.mounted
+      .filter(({ path, source }) => !CODE.test(path) && homes.every((home) => source !== resolve(home, path)))
+      .slice(0, MAX_MOVED_FILES)
     for (const file of common.files) {
       const base = findSourceRoot(file)
       if (base === undefined) continue
-      for (let folder = posix.dirname(file.path); folder !== '.'; folder = posix.dirname(folder))
-        this.#folders.set(folder, (this.#folders.get(folder) ?? new Set<string>()).add(base))
+      for (const folder of withFolders(file.path).slice(0, -1))
+        getOrInsert(this.#folders, folder, () => new Set<string>()).add(base)
     }
   }
 
@@ -86,8 +118,8 @@ export class UnsentPaths {
     this.#isTruncated = false
     this.#listings.renewBudget()
     for (const path of missed) {
-      const text = this.#explainMissed(path, files.input)
-      const isCreated = text !== undefined && files.created.includes(toRelative(path))
+      const text = this.#explainPackageFile(path) ?? this.#explainMissed(path, files)
+      const isCreated = text !== undefined && files.created.includes(toTaskName(path))
       if (text !== undefined) return escapeTerminalText(isCreated ? `${text}. ${CREATED}` : text)
     }
     for (const path of listed) {
@@ -108,134 +140,198 @@ export class UnsentPaths {
     const local = tryRealPath(join(this.#root, name))
     const isInside = isWithin(source, this.#root)
     if (local === tryRealPath(source) || (local === undefined && !isInside)) return undefined
-    const start = `used ${name}, which in a task is the file from ${this.#show(source)}`
+    const start = `used ${name}, which in a task is the file from ${this.#quote(source)}`
     if (local === undefined) return `${start}, although this folder has no ${name}. Use the file's own path`
-    return `${start}, and not this folder's ${name}. ${isInside ? this.#advise(local, `Add --files ${shellQuote(name)}`) : 'Rename one of them'}`
+    const remedy = isInside ? this.#advise(local, this.#common.wording.addFile(name)) : 'Rename one of them'
+    return `${start}, and not this folder's ${name}. ${remedy}`
   }
 
-  #explainMissed(reported: string, input: string | null): string | undefined {
+  /** Describes a withheld file of a function's package, or a subfolder that has one. */
+  #explainPackageFile(reported: string): string | undefined {
+    const path = reported.split(`${CODE_FOLDER}/`)[1]
+    if (this.#code.type !== 'function' || !path?.includes('/')) return undefined
+    if (!this.#code.withheld.some((one) => `${one}/`.startsWith(`${path}/`))) return undefined
+    const { quote, nameModule } = this.#common.wording
+    return `looked for ${quote(path)}, which ${WITHHELD} ${nameModule(packageOf(path))}`
+  }
+
+  #explainMissed(reported: string, { input, itemFolders }: TaskFiles): string | undefined {
+    if (reported === TASK_HOME) return undefined
+    if (reported === this.#root)
+      return 'looked for the working directory by its absolute path, which a task lacks. Use a relative path'
     const name = toRelative(reported)
+    const candidates = this.#locate(reported)
+    const { translated, literal, inHome, above } = candidates
     // A task has its input `scans/a.png` as `a.png`, so it seeks `scans/a.json` as `a.json`.
-    const isBesideInput = input !== null && !name.includes('/') && name.startsWith(`${parse(input).name}.`)
-    const literals = reported.startsWith('/') ? [resolve(reported)] : []
-    if (reported.startsWith(`${TASK_HOME}/`)) literals.push(join(homedir(), reported.slice(TASK_HOME.length)))
-    // In a script's task, `Path(__file__).resolve().parent.parent` is the root folder too.
-    const above =
-      this.#isScript && reported.startsWith('/') && name !== '.'
-        ? [resolve(this.#scriptFolder ?? this.#root, '..', name)]
-        : []
-    const translated = [...this.#translate(name), ...(isBesideInput ? [join(dirname(input), name)] : [])]
+    const isBesideInput = input && !name.includes('/') && name.startsWith(`${parse(input).name}.`)
+    const besideInput = isBesideInput ? join(dirname(input), name) : undefined
+    const itemFolder = itemFolders?.get(posix.dirname(name))
+    const besideItem = itemFolder && join(itemFolder, basename(name))
     // `lstat` does not follow a link, which may lead anywhere.
-    const path = [...translated, ...literals, ...above].find(
-      (one) =>
-        this.#mayTest(one) &&
-        orUndefined(() => lstatSync(one)) &&
-        (this.#common.isWithheld(one) || !this.#common.skips(one)),
+    const path = [besideItem, ...translated, besideInput, literal, inHome, ...above].find(
+      (one) => one && this.#mayReport(one) && orUndefined(() => lstatSync(one)),
     )
-    if (path === undefined || reported === TASK_HOME) return undefined
-    if (this.#common.isWithheld(path))
-      return `looked for ${this.#show(path)}, which is withheld because it may hold secrets. If volunteers may read it, add this path to --files`
-    const start = `looked for ${this.#show(path)}, which exists on this computer but`
-    const sentAs = this.#common.pathOf(path)
-    const isSent = sentAs !== undefined && sentAs !== name
-    let remedy = `Add --files ${shellQuote(this.#show(this.#topToSend(path, name)))}`
-    if (isSent) remedy = `Use the relative path ${sentAs}`
-    else if (path === literals[1]) remedy += `, and use a relative path: a task's home folder is ${TASK_HOME}`
-    else if (path === literals[0] && !isWithin(path, this.#root))
-      remedy = `Add --absolute-files ${shellQuote(path)}`
-    else if (path === literals[0]) remedy += ', and use that relative path'
-    return `${start} ${isSent ? 'not at that path in a task' : 'was not sent'}. ${this.#advise(path, remedy)}`
+    if (path === undefined) return undefined
+    const start = `looked for ${this.#quote(path)}, which`
+    if (this.#common.isWithheld(path)) return `${start} ${this.#describeWithheld()}`
+    if (path === besideItem)
+      return `${start} was not sent. ${this.#advise(path, 'Add it to the item as an askee.File')}`
+    const sentAs = this.#common.findPathOf(path)
+    const [problem, remedy] =
+      sentAs !== undefined && sentAs !== name
+        ? ['not at that path in a task', `Use the relative path ${this.#common.wording.quote(sentAs)}`]
+        : ['was not sent', this.#describeHowToSend(path, name, candidates)]
+    return `${start} exists on this computer but ${problem}. ${this.#advise(path, remedy)}`
+  }
+
+  #describeHowToSend(path: string, name: string, { literal, inHome }: Candidates): string {
+    const add = (sent: string): string => this.#common.wording.addFile(this.#show(sent))
+    if (path !== literal) {
+      const remedy = add(this.#topToSend(path, name))
+      return path === inHome
+        ? `${remedy}, and use a relative path: a task's home folder is ${TASK_HOME}`
+        : remedy
+    }
+    // A function finds a sent file at its absolute path too.
+    if (this.#code.type === 'function') return add(path)
+    return isWithin(path, this.#root)
+      ? `${add(path)}, and use that relative path`
+      : `Add --absolute-files ${shellQuote(path)}`
   }
 
   /** @param reported a folder, or a folder and the pattern of a glob, as in `data//*.csv` */
-  #explainListed(reported: string, { own, created }: TaskFiles): string | undefined {
+  #explainListed(reported: string, { own = [], created }: TaskFiles): string | undefined {
     const [, listed = reported, pattern] = /^(.+)\/\/(.+)$/s.exec(reported) ?? []
-    const name = toRelative(listed)
-    // The task's folder is the root, so `../ref` is `ref` there.
-    const inTask = toRelative(posix.join('/', name))
+    const inTask = toTaskName(listed)
     if (own.some((path) => `${inTask}/`.startsWith(`${path}/`))) return undefined
-    const isOwn = (entry: string): boolean =>
-      [...own, ...created].some(
-        (path) =>
-          `${path}/`.startsWith(`${posix.join(inTask, entry)}/`) ||
-          posix.join(inTask, entry).startsWith(`${path}/`),
-      )
-    // A task may have created a folder at an absolute path of this computer.
-    const literal = listed.startsWith('/') && listed !== TASK_HOME ? [resolve(listed)] : []
-    const unsent = literal.filter((one) => !isWithin(this.#root, one) && !this.#folders.has(inTask))
-    for (const folder of [...this.#translate(name), ...unsent].filter((one) => this.#mayTest(one))) {
-      const entry = this.#findUnsentEntries(inTask, folder, pattern).find((one) => !isOwn(one))
+    const ownPaths = new Set([...own, ...created])
+    const ownFolders = new Set([...ownPaths].flatMap(withFolders))
+    const isOwn = (path: string): boolean =>
+      ownFolders.has(path) || withFolders(path).some((one) => ownPaths.has(one))
+    for (const folder of this.#locateFolder(listed)) {
+      const entries = this.#findUnsentEntries(inTask, folder, pattern)
+      const entry = entries.find((one) => !isOwn(posix.join(inTask, one)))
       if (entry === undefined) continue
-      const path = join(folder, entry)
       const what = pattern === undefined ? this.#show(folder) : join(this.#show(folder), pattern)
-      const advice = this.#advise(path, 'Add what it should find there to --files')
-      return `listed ${what === '.' ? 'its folder' : what}, but ${this.#show(path)} was not sent. ${advice}`
+      const shown = what === '.' ? 'its folder' : this.#common.wording.quote(what)
+      return `listed ${shown}, but ${this.#describeEntry(join(folder, entry))}`
     }
-    return name === '.' ? this.#explainMoved(pattern ?? '*') : undefined
+    if (toRelative(listed) !== '.') return undefined
+    return getOrInsert(this.#intruders, pattern ?? '*', () => this.#explainMoved(pattern ?? '*'))
   }
 
-  /** Describes a file that a listing of the task's folder shows, but one of the working directory does not. */
+  #describeEntry(path: string): string {
+    if (this.#common.isWithheld(path)) return `${this.#quote(path)} ${this.#describeWithheld()}`
+    const { files, quote } = this.#common.wording
+    const sentAs = this.#common.findPathOf(path)
+    if (sentAs !== undefined)
+      return `${this.#quote(path)} is not there in a task. Use the relative path ${quote(sentAs)}`
+    return `${this.#quote(path)} was not sent. ${this.#advise(path, `Add what it should find there to ${files}`)}`
+  }
+
+  #describeWithheld(): string {
+    return `${WITHHELD} add this path to ${this.#common.wording.files}`
+  }
+
+  /** Describes a path that a listing of the task's folder shows, but one of the working directory does not. */
   #explainMoved(pattern: string): string | undefined {
-    const matches = createNameMatcher(pattern)
-    const moved = this.#moved.find(({ path }) => matches(path))
+    const matches = createPathMatcher(pattern)
+    const moved = this.#moved.find(({ path }) => withFolders(path).some(matches))
     // A pattern that matches nothing here was written for the task's folder.
     if (moved === undefined || this.#listings.find(this.#root, pattern).next().done) return undefined
-    return `listed its folder, where a task also has ${moved.path}, which is sent from ${this.#show(moved.source)}. Name that file's folder in --files instead`
+    const { files, quote } = this.#common.wording
+    const remedy = isWithin(moved.source, this.#root)
+      ? `Name that file's folder in ${files} instead`
+      : 'Move it below the working directory, or narrow the search'
+    return `listed its folder, where a task also has ${quote(moved.path)}, which is sent from ${this.#quote(moved.source)}. ${remedy}`
   }
 
-  /** Returns the first few paths in a local folder that match, but are not common files. Without a pattern, code does not count. */
+  /** Returns the paths in a local folder that match, but that no task has. Code counts only if the pattern may be meant for it. */
   #findUnsentEntries(inTask: string, folder: string, pattern: string | undefined): readonly string[] {
-    const key = JSON.stringify([inTask, folder, pattern])
-    const isSent = (path: string): boolean => this.#common.has(path) || this.#folders.has(path)
-    const { entries, isWhole } = getOrInsert(this.#unsentEntries, key, () => ({
-      entries: this.#listings
-        .find(folder, pattern ?? '*')
-        .filter((entry) => !isSent(posix.join(inTask, entry)) && (pattern !== undefined || !CODE.test(entry)))
-        .take(MAX_UNSENT_ENTRIES)
-        .toArray(),
-      isWhole: !this.#listings.isExhausted,
-    }))
+    const countsCode = pattern !== undefined && (this.#code.type !== 'function' || CODE.test(pattern))
+    const isSent = (entry: string): boolean => {
+      const [path, local] = [posix.join(inTask, entry), join(folder, entry)]
+      if (this.#common.has(path) || this.#folders.has(path) || this.#codePaths.has(path)) return true
+      // A package's tests are never sent, and a sent folder may have gained the job's results since.
+      if (this.#codePaths.has(inTask) && entry.split('/').includes('tests')) return true
+      return this.#common.findPathOf(local) === path && !this.#common.isWithheld(local)
+    }
+    const search = () => {
+      const found = this.#listings.find(folder, pattern ?? '*').filter((one) => countsCode || !CODE.test(one))
+      const { sent = [], unsent = [] } = Object.groupBy(found, (entry) => (isSent(entry) ? 'sent' : 'unsent'))
+      // If `a.csv` was sent, `b.csv` is more likely to be needed than `README.md`, so it comes first.
+      const suffixes = new Set(sent.map((entry) => extname(entry)))
+      const rank = (entry: string): number => Number(!suffixes.has(extname(entry)))
+      const entries = unsent.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_UNSENT_ENTRIES)
+      return { entries, isWhole: !this.#listings.isExhausted }
+    }
+    const { entries, isWhole } = getOrInsert(
+      this.#unsentEntries,
+      JSON.stringify([inTask, folder, pattern]),
+      search,
+    )
     this.#isTruncated ||= !isWhole
     return entries
   }
 
-  /** Returns the local paths that a relative path in a task may stand for. */
-  #translate(name: string): string[] {
-    const [top = ''] = name.split('/')
-    const bases = this.#folders.get(top) ?? [this.#root, ...(this.#scriptFolder ? [this.#scriptFolder] : [])]
-    return [...bases].map((base) => resolve(base, name))
+  #locate(reported: string): Candidates {
+    const name = toRelative(reported)
+    const [top = '', ...rest] = name.split('/')
+    const code = this.#code
+    // A module that was sent has looked beside its own file.
+    if (code.type === 'function' && top === CODE_FOLDER)
+      return { translated: [resolve(code.folder, ...rest)], literal: undefined, inHome: undefined, above: [] }
+    const bases = new Set([...(this.#folders.get(top) ?? []), this.#root, this.#scriptFolder ?? this.#root])
+    const literal = reported.startsWith('/') ? resolve(reported) : undefined
+    const mayBeAbove = code.type !== 'program' && literal && this.#mayTest(literal) && name !== '.'
+    return {
+      translated: [...bases].map((base) => resolve(base, name)),
+      literal,
+      inHome: reported.startsWith(`${TASK_HOME}/`)
+        ? join(homedir(), reported.slice(TASK_HOME.length))
+        : undefined,
+      above: mayBeAbove ? [code.folder, this.#root].map((base) => resolve(base, '..', name)) : [],
+    }
+  }
+
+  /** Returns the local folders that a listed folder may stand for. */
+  #locateFolder(listed: string): string[] {
+    const { translated, literal, inHome, above } = this.#locate(listed)
+    // A task may have created a folder that this computer has elsewhere.
+    const mayBeCreated = listed !== TASK_HOME && !this.#folders.has(toTaskName(listed))
+    const elsewhere = (mayBeCreated ? [literal, inHome, ...above] : []).flatMap((one) =>
+      one === undefined || isWithin(this.#root, one) || this.#common.findPathOf(one) ? [] : one,
+    )
+    return [...translated, ...elsewhere].filter(this.#mayTest)
   }
 
   /** Outside the working directory, a path is sent under its base name. A task thus gets `data/a.csv` only with all of `data`. */
   #topToSend(path: string, name: string): string {
-    if (isWithin(path, this.#root) || !path.endsWith(toLocal(name.replace(/^(?:\.\.\/)+/, '')))) return path
-    const depth = name.split('/').filter((part) => part !== '..').length
-    return resolve(path, ...Array<string>(Math.max(0, depth - 1)).fill('..'))
+    const parts = name.split('/').filter((part) => part !== '..')
+    if (isWithin(path, this.#root) || !path.endsWith(parts.join(sep))) return path
+    return resolve(path, ...parts.slice(1).map(() => '..'))
   }
 
-  /** Whether a path is outside the system, settings and networks, judged without accessing it. */
-  #mayTest(path: string): boolean {
-    // On Windows, a path's root names a drive, a share or a device.
-    if (![this.#root, homedir()].some((own) => parse(own).root === parse(path).root)) return false
-    // A project in a hidden folder of the home folder is still examined.
-    if (path.startsWith(`${homedir()}${sep}.`) && !isWithin(path, this.#root)) return false
-    return !this.#avoided.some((folder) => `${path.toLowerCase()}/`.startsWith(folder))
+  /** Whether a task may lack a path. The job's own results and version control do not count. */
+  #mayReport(path: string): boolean {
+    return this.#mayTest(path) && (this.#common.isWithheld(path) || !this.#common.skips(path))
   }
 
   /** Returns the remedy, or a caution if following it might publish a secret or a whole project. */
   #advise(path: string, remedy: string): string {
     // Some file systems ignore case.
-    const holdsTooMuch = [this.#root, homedir()].some((one) =>
+    const holdsTooMuch = [this.#root, homedir(), TASK_HOME].some((one) =>
       isWithin(one.toLowerCase(), path.toLowerCase()),
     )
-    const isPrivate = this.#show(path)
-      .split(/[\\/]/)
-      .some((part) => PRIVATE_NAME.test(part))
-    return holdsTooMuch || isPrivate ? CAUTION : remedy
+    return holdsTooMuch || mayBePrivate(this.#show(path)) ? CAUTION : remedy
   }
 
   #show(path: string): string {
     return isWithin(path, this.#root) ? relative(this.#root, path) || '.' : path
+  }
+
+  #quote(path: string): string {
+    return this.#common.wording.quote(this.#show(path))
   }
 }
 
@@ -251,24 +347,12 @@ function toRelative(reported: string): string {
   return posix.normalize(reported.replace(/^\/+/, '')).replace(/\/$/, '')
 }
 
-function toLocal(name: string): string {
-  return name.replaceAll('/', sep)
+/** The root folder is its own parent, so `../data` is `data` too. */
+function toTaskName(reported: string): string {
+  return toRelative(posix.join('/', reported))
 }
 
-function isWithin(path: string, folder: string): boolean {
-  const rest = relative(folder, path)
-  return !isAbsolute(rest) && rest.split(sep)[0] !== '..'
-}
-
-/** Returns the system's and the network's folders as lowercase prefixes, except those that hold the working directory. */
-function listAvoidedFolders(root: string): string[] {
-  const mounts = (orUndefined(() => readFileSync('/proc/self/mounts', 'utf8')) ?? '').split('\n')
-  const remote = mounts.flatMap((line) => {
-    const [, folder = '', type = ''] = line.split(' ')
-    // The table writes a space as an octal escape.
-    return NETWORK_TYPE.test(type) ? folder.replaceAll('\\040', ' ') : []
-  })
-  return [...FOREIGN_FOLDERS, ...remote]
-    .filter((folder) => !isWithin(root, folder))
-    .map((folder) => `${folder.toLowerCase()}/`)
+/** Returns `a`, `a/b` and `a/b/c` for `a/b/c`. */
+function withFolders(path: string): string[] {
+  return path.split('/').map((_, at, parts) => parts.slice(0, at + 1).join('/'))
 }

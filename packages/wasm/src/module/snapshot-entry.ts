@@ -17,10 +17,10 @@ const WASI_CALLS = ['path_open', 'fd_read', 'fd_write', 'fd_close'] as const
 type Callees = Readonly<Record<'run' | 'evaluate' | (typeof WASI_CALLS)[number], number>>
 
 /** The runtime's stack lies below this address. Its far end is unused at the start, and holds the variables below. */
-const STACK_TOP = 16 * 1024 * 1024
+export const STACK_TOP = 16 * 1024 * 1024
 const [DESCRIPTOR, TRANSFERRED, VECTOR, PATH, BUFFER] = [1024, 1028, 1032, 1040, 2048]
 /** The size of a snapshot's header, and the maximum size of the source text. */
-const BUFFER_BYTES = 65_536
+export const BUFFER_BYTES = 65_536
 const ROOT_DESCRIPTOR = 3
 const O_CREATE = 1
 const READ_RIGHT = 1n << 1n

@@ -5,7 +5,7 @@ import { MIB } from '@askee/core/units'
 import {
   CommonFiles,
   compareValues,
-  describeOmittablePackages,
+  describeRuntime,
   findRuntime,
   findRuntimeLicenses,
   type InterpreterRuntime,
@@ -14,7 +14,6 @@ import {
   MAX_MEMORY_MB,
   omitPackages,
   readAndPrepareModule,
-  SAMPLING,
   sendModule,
   uploadSharedImage,
 } from '@askee/jobs'
@@ -98,14 +97,11 @@ async function show(options: RuntimeOptions): Promise<void> {
   assertSupportedPythonPackage(options.files)
   const context = createTerminalContext()
   const runtime = await findRuntime(options.runtime, context)
-  const contents = await listRuntimeContents(runtime)
   if (options.json === true) {
     const stored = options.store === true && (await store(runtime, options, context))
-    const { module: path, args, env, snapshots } = runtime
-    // `--omit` and `--initial-memory-mb` apply only to the default runtime.
-    const omittable = options.runtime === undefined ? describeOmittablePackages() : undefined
-    return printJson({ path, args, env, snapshots, omittable, sampling: SAMPLING, ...contents, ...stored })
+    return printJson({ ...(await describeRuntime(runtime)), ...stored })
   }
+  const contents = await listRuntimeContents(runtime)
   printToStdout(formatTable(['package', 'version'], Object.entries(contents.packages)))
   printNote(`These come with the standard library of ${runtime.module}`)
   const [license] = findRuntimeLicenses(runtime.library)

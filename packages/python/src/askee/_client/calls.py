@@ -20,7 +20,6 @@ from dataclasses import dataclass, field
 from .._campaign import Campaign, Result
 from .._errors import AskeeError, ignoring
 from .._guest.wire import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY
-from .._shipping.files import user_files
 from .._shipping.shipment import Shipment
 from .answers import read_answers
 from .batches import Batch, Item, choose_batch_size, make_batches, pack_separately
@@ -35,6 +34,7 @@ from .request import Submitter
 from .resume.continuation import Group
 from .resume.resumed_calls import ResumedCalls
 from .runtime import Runtime, find_runtime
+from .sent_files import user_files
 from .tailoring import missed_package
 
 #: Calls that were merged into few tasks are spread out again if they take this long.

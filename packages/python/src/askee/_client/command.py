@@ -17,6 +17,7 @@ import urllib.parse
 import urllib.request
 from collections.abc import Iterator, Sequence
 from pathlib import Path
+from typing import IO, Any
 
 from .._errors import AskeeError, with_keywords
 from .batch_file import without_batch_file
@@ -33,26 +34,29 @@ def run_askee(
     :param relays: whether to echo all of its standard error, instead of only the "Preparing ..." notices
     :raises AskeeError: if there is no such command
     """
-    env = _environment()
-    command = without_batch_file([*find_command(), *words])
     # Standard output goes to a file, because a pipe could fill up while only standard error is being read.
     with tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as stdout:
-        process = subprocess.Popen(
-            command,
-            cwd=folder,
-            env=env,
-            stdin=subprocess.DEVNULL,
-            stdout=stdout,
-            stderr=subprocess.PIPE,
-            creationflags=getattr(subprocess, "CREATE_NO_WINDOW", 0),
-        )
-        with process:
+        with start_askee(words, folder, subprocess.DEVNULL, stdout, subprocess.PIPE) as process:
             messages = _read_and_echo_messages(process, echoes_all=relays)
             process.wait()
         stdout.seek(0)
-        if process.returncode != 0 and re.search("^error: unknown (command|option) ", messages, re.MULTILINE):
-            raise older_command()
-        return subprocess.CompletedProcess(command, process.returncode, stdout.read(), messages)
+        if process.returncode != 0:
+            check_version(messages)
+        return subprocess.CompletedProcess(process.args, process.returncode, stdout.read(), messages)
+
+
+def start_askee(
+    words: Sequence[str], folder: Path | None, stdin: int, stdout: int | IO[Any], stderr: int | IO[Any]
+) -> subprocess.Popen[bytes]:
+    return subprocess.Popen(
+        without_batch_file([*find_command(), *words]),
+        cwd=folder,
+        env=_environment(),
+        stdin=stdin,
+        stdout=stdout,
+        stderr=stderr,
+        creationflags=getattr(subprocess, "CREATE_NO_WINDOW", 0),
+    )
 
 
 def _environment() -> dict[str, str]:
@@ -61,7 +65,7 @@ def _environment() -> dict[str, str]:
         "NO_COLOR": "1",
         # The command downloads the runtime with pip. This makes it use this environment's pip and settings.
         "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", ""))),
-        # Requests messages in the form that `_spell_options` reads. A command of 0.7.0 needs this value.
+        # Requests messages in the form that `_spell_options` reads.
         "ASKEE_PHRASES": "2",
     }
     # Notebooks set it, and Node then warns about NO_COLOR.
@@ -100,8 +104,10 @@ def _spell_options(line: str) -> str:
         return line
 
 
-def older_command() -> AskeeError:
-    return AskeeError("askee/command", "the askee command is older than 0.7.0: update Askee")
+def check_version(messages: str) -> None:
+    """Raises `AskeeError` if a failed command's messages show that it did not know its arguments."""
+    if re.search("^error: unknown (command|option) ", messages, re.MULTILINE):
+        raise AskeeError("askee/command", "the askee command is older than this Python package: update Askee")
 
 
 def checked_output(ended: subprocess.CompletedProcess[str]) -> str:

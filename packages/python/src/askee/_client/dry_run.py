@@ -2,12 +2,13 @@
 
 from collections.abc import Sequence
 
-from .._shipping.files import size_of, user_files
+from .._shipping.files import size_of
 from .batches import Item
 from .job import Job
 from .preparation import create_shipment, prepare
 from .request import Options
 from .runtime import find_runtime
+from .sent_files import user_files
 
 #: Stands in the list for the tasks' standard input.
 INPUTS = "<inputs>"

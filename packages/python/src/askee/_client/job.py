@@ -13,10 +13,10 @@ from .._campaign import Result
 from .._errors import ResultDiffersWarning
 from .._shipping.files import named_paths
 from .comparison.sampling import Comparison
-from .comparison.unsent import UnsentPaths
 from .remote_exceptions import printable
 from .request import Options, Submitter
 from .resume.continuation import Continuation
+from .sent_files import UnsentPaths
 
 _SAME_NUMBERS = (
     "several items got a copy of one random generator, and drew the same numbers. Create it in the function, "
@@ -50,7 +50,7 @@ class Job:
         self._last_submitter: Submitter | None = None
         #: The files and folders of the option `files`, by their names in a task.
         self.named_paths = named_paths(options.files)
-        self.unsent_paths = UnsentPaths(self.named_paths)
+        self.unsent_paths = UnsentPaths(options.files)
         #: The texts from `unsent_paths.explain` that have become warnings.
         self._warned_explanations: set[str] = set()
         self._has_mentioned_files = False

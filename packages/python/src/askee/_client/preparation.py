@@ -12,8 +12,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import cast
 
-from .._limits import warn_without_raising
-from .._shipping.files import Files, UserFiles
+from .._shipping.files import Files
 from .._shipping.modules import Modules
 from .._shipping.settings import Settings
 from .._shipping.shipment import Shipment
@@ -72,7 +71,7 @@ def prepare(
     job: Job,
     submitter: Submitter | None,
     runtime: Runtime,
-    files: UserFiles,
+    files: Files,
     shipment: Shipment,
 ) -> tuple[Prepared, list[Batch]]:
     """
@@ -104,10 +103,7 @@ def prepare(
     arguments = [_list_arguments(item) for item in items]
     # These steps need the packed batches, because pickling is what finds the modules and the items' files.
     shipment.modules.announce()
-    job.unsent_paths.add_withheld(shipment.modules.withheld_paths())
-    job.unsent_paths.add_withheld_entries(files.withheld)
-    if withheld := files.describe_withheld():
-        warn_without_raising(withheld)
+    job.unsent_paths.add_code(shipment.modules.files, shipment.modules.withheld.paths)
     shipment.modules.check_files([*map(str, shipment.item_files), *files])
     shipment.modules.check_numba()
 

@@ -9,21 +9,24 @@ temporary folder, to which `staged` adds Askee's own code for the sandbox.
 """
 
 import contextlib
+import functools
 import json
 import os
 import sys
 import tempfile
 import threading
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
 
 from .._guest import startup
 from .._guest.stand_ins import ADDED_MODULES
-from .._shipping.files import Files, lay_out, state_of
+from .._shipping.files import Files, FileState, lay_out, state_of
+from .._shipping.modules import Withholding
 from .api import LimitsTable, OmittablePackages, RuntimeDescription, Sampling, StoredProgram
-from .command import checked_output, older_command, run_askee
+from .command import checked_output, run_askee
+from .helper import ask
 from .uploads import read_record, record_path, write_record
 
 #: The folder of a task with the code that is sent. Python imports from the folder of its script.
@@ -83,6 +86,10 @@ class Runtime:
         # Private modules of the standard library, such as `_struct`, may be built in without being listed.
         return module.startswith("_") and module in sys.stdlib_module_names
 
+    def withhold(self, files: Mapping[str, Path], named: Collection[str]) -> Withholding:
+        """Asks which files of the chosen packages stay here. Those of `named` packages never do."""
+        return _withhold(tuple((path, state_of(file)) for path, file in files.items()), frozenset(named))
+
     def store(
         self, control: Path, memory_mb: int, files: Files, refresh: bool = False, options: Sequence[str] = ()
     ) -> StoredProgram:
@@ -127,8 +134,15 @@ class Runtime:
             return None
 
     def run_locally(self, files: Files, stdin: bytes, options: Sequence[str]) -> LocalRun:
+        with self.running_locally(files, stdin, options) as (folder, messages):
+            return LocalRun(_read_folder(folder), messages)
+
+    @contextlib.contextmanager
+    def running_locally(
+        self, files: Files, stdin: bytes, options: Sequence[str]
+    ) -> Iterator[tuple[Path, str]]:
         """
-        Runs one task in this machine's sandbox.
+        Runs one task in this machine's sandbox. Yields the folder of its created files, and the messages.
 
         :param options: further options of `askee run`
         :raises AskeeError: if the command fails before the task has run. A task that fails raises nothing
@@ -145,7 +159,7 @@ class Runtime:
             if not has_run:
                 # This raises the command's own error.
                 checked_output(ended)
-            return LocalRun(_read_folder(output / "input.files"), ended.stderr)
+            yield output / "input.files", ended.stderr
 
 
 def find_runtime(path: str | os.PathLike[str] | None) -> Runtime:
@@ -159,10 +173,7 @@ def find_runtime(path: str | os.PathLike[str] | None) -> Runtime:
 
 def _load_runtime(path: str | None) -> Runtime:
     options = [] if path is None else ["--runtime", path]
-    ended = run_askee(["runtime", "--json", *options], folder=None, relays=True)
-    description: RuntimeDescription = json.loads(checked_output(ended))
-    if "build" not in description:
-        raise older_command()
+    description: RuntimeDescription = ask("runtime", root=os.getcwd(), path=path)
     modules = description["modules"]
     return Runtime(
         options=options,
@@ -176,6 +187,12 @@ def _load_runtime(path: str | None) -> Runtime:
         limits=description["limits"],
         build=description["build"],
     )
+
+
+@functools.lru_cache(maxsize=64)
+def _withhold(files: tuple[tuple[str, FileState], ...], named: frozenset[str]) -> Withholding:
+    answer = ask("packages", files=[(path, state[0]) for path, state in files], named=list(named))
+    return Withholding(frozenset(answer["withheld"]), answer["sentences"])
 
 
 def compare_values(request: object, doubles: bytearray) -> object:

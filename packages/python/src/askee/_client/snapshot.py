@@ -1,79 +1,32 @@
 """
-Makes and caches snapshots of the interpreter's memory after a job's imports, from which tasks start faster.
+Provides snapshots of the interpreter's memory after a job's imports, from which tasks start faster.
 
-`snapshot_files` chooses the modules to preload, imports them once in the local sandbox, and encodes the
-memory that this has changed. The result is cached on disk, and is sent as one more file of the job.
-
-docs/internals/execution.md describes the file format.
+packages/jobs/src/python/snapshots.ts chooses the modules, and encodes and caches the snapshots. This module
+decides whether a job may use one, and runs the imports in the local sandbox.
 """
 
-import contextlib
+import functools
 import hashlib
 import logging
-import os
 import re
-import shutil
-import struct
 import sys
-import tempfile
 import threading
-import time
-import zlib
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
 from pathlib import Path
 
 from .._errors import AskeeError
 from .._guest.startup import PRELOAD
 from .._shipping.files import Files
+from .helper import ask
 from .runtime import CODE_FOLDER, GUEST_FILES, Runtime
 
 SNAPSHOT_FILE = f"{CODE_FOLDER}/snapshot"
 
-#: These three match packages/wasm/src/module/snapshot-entry.ts, which saves and restores the memory. It saves
-#: only what lies above the stack, from this address on.
-_FIRST_ADDRESS = 16 * 1024 * 1024
-_PAGE_BYTES = 65_536
-_HEADER_BYTES = 65_536
-#: The header consists of pairs: the added pages and the number of ranges, then each range's address and size.
-_HEADER_PAIR = struct.Struct("<II")
-_MAX_RANGES = _HEADER_BYTES // _HEADER_PAIR.size - 1
-_CHECKSUM = struct.Struct("<I")
-#: Memory is compared in blocks of this size.
-_BLOCK_BYTES = 16_384
-
-#: Of these packages, the subpackages that a job uses are preloaded too.
-_WITH_SUBPACKAGES = ("scipy", "statsmodels")
-#: The packages that are slow to import. Matplotlib is left out, because its import creates files.
-_SLOW_PACKAGES = (*_WITH_SUBPACKAGES, "networkx", "numpy", "pandas", "patsy", "sklearn", "sympy")
-#: `_NUMPY_MODULES` are preloaded with each slow package, except with these.
-_WITHOUT_NUMPY = ("networkx", "sympy")
-_NUMPY_MODULES = ("numpy", "numpy.fft", "numpy.ma", "numpy.random", "askee._guest.codec_science")
-#: All jobs with scikit-learn get these, which import most of its other subpackages, most of SciPy, and
-#: pandas. A task imports the rest.
-_SKLEARN_SUBPACKAGES = (
-    "cluster",
-    "compose",
-    "datasets",
-    "ensemble",
-    "impute",
-    "model_selection",
-    "naive_bayes",
-    "neural_network",
-    "pipeline",
-)
-_MAX_CACHED = 12
-#: An empty file with this suffix shows that a snapshot was needed once, but not made.
-_NEEDED_SUFFIX = ".used"
-#: A write must leave this share of the disk free, but at most this many bytes. They match `DISK_RESERVE` of
-#: packages/core/src/adapters/disk-space.ts.
-_RESERVE_SHARE = 0.05
-_MAX_RESERVE_BYTES = 500_000_000
-
-_LOG = logging.getLogger("askee")
 _lock = threading.Lock()
-#: Whether each snapshot that this process has made, checked or failed to make can be used.
-_is_usable: dict[Path, bool] = {}
+#: The bytes by which each snapshot that this process has used grows a task's memory.
+_added_bytes: dict[bytes | Path, int] = {}
+#: The reasons why a snapshot could not be provided, and the paths of those that could not be made.
+_failures: set[str] = set()
 
 
 def snapshot_files(
@@ -104,47 +57,36 @@ def snapshot_files(
         return {}
     # A job that sets `os.environ` before `import numpy` needs that import to run in the task. It gets a
     # snapshot without any of the slow packages.
-    modules = [] if _may_configure_imports(names, files) else _select_modules(imports)
-    source = PRELOAD.format(env=dict(runtime.env), folder=CODE_FOLDER, modules=modules).encode()
-    path = Path(runtime.snapshots, _file_name(source))
+    preloaded = [] if _may_configure_imports(names, files) else list(imports)
+    code = _digest_code(repr(runtime.env))
+    question = {"folder": runtime.snapshots, "code": code, "imports": preloaded, "maySkip": may_skip}
     with _lock:
-        has_failed_before = _is_usable.get(path) is False
-        if has_failed_before:
-            return {}
         try:
-            if may_skip and _is_first_need(path):
-                _mark_as_needed(path)
-                return {}
-            if not _is_cached(path):
-                _announce(modules)
-                _store(path, _make(runtime, source, options))
-            _postpone_eviction(path)
+            found = ask("find-snapshot", **question)
+            if found["state"] == "missing" and found["path"] not in _failures:
+                _make(runtime, found["modules"], found["path"], options)
+                found = ask("find-snapshot", **question)
         except (OSError, AskeeError) as error:
-            _LOG.warning(
-                "Tasks start more slowly, because no snapshot of their imports could be made: %s", error
-            )
-            _is_usable[path] = False
+            if str(error) not in _failures:
+                _failures.add(str(error))
+                logging.getLogger("askee").warning(
+                    "Tasks start more slowly, because no snapshot of their imports could be made: %s", error
+                )
             return {}
-        _is_usable[path] = True
-        return {SNAPSHOT_FILE: path}
+    if found["state"] != "cached":
+        return {}
+    path = Path(found["path"])
+    _added_bytes[path] = found["addedBytes"]
+    return {SNAPSHOT_FILE: path}
 
 
 def added_memory(files: Files) -> int:
     """Returns the bytes by which the snapshot among these files, if any, grows a task's memory."""
-    path = files.get(SNAPSHOT_FILE)
-    if not isinstance(path, Path):
-        return 0
-    with path.open("rb") as file:
-        # This is the header's first number.
-        added_pages = int.from_bytes(file.read(4), "little")
-    return added_pages * _PAGE_BYTES
+    return _added_bytes[files[SNAPSHOT_FILE]] if SNAPSHOT_FILE in files else 0
 
 
 def read_content(file: bytes | Path) -> bytes:
     return file if isinstance(file, bytes) else file.read_bytes()
-
-
-# Choosing the modules
 
 
 def _sent_modules(files: Files) -> set[str]:
@@ -173,170 +115,26 @@ def _is_researchers_source(path: str, file: bytes | Path) -> bool:
     return True
 
 
-def _select_modules(imports: Iterable[str]) -> list[str]:
-    """Returns the modules to preload. The choice is coarse, so that similar jobs share a snapshot."""
-    selected = {module for imported in imports for module in _modules_for(imported)}
-    if "sklearn" in selected:
-        # `_SKLEARN_SUBPACKAGES` import pandas and most of SciPy anyway.
-        selected = {module for module in selected if not module.startswith(("scipy", "pandas"))}
-        selected.update(f"sklearn.{name}" for name in _SKLEARN_SUBPACKAGES)
-    return sorted(selected)
+@functools.cache
+def _digest_code(env: str) -> str:
+    """Identifies what runs before a snapshot is made, apart from the modules that it preloads."""
+    guest_code = [read_content(GUEST_FILES[path]) for path in sorted(GUEST_FILES)]
+    return hashlib.sha256(b"".join([env.encode(), *guest_code])).hexdigest()
 
 
-def _modules_for(imported: str) -> list[str]:
-    """Returns the modules to preload for one dotted name that a job imports."""
-    package, *parts = imported.split(".")
-    if package not in _SLOW_PACKAGES:
-        return []
-    modules = [package]
-    if package not in _WITHOUT_NUMPY:
-        modules += _NUMPY_MODULES
-    if package in _WITH_SUBPACKAGES and parts:
-        modules += _submodules_for(package, parts)
-    return modules
-
-
-def _submodules_for(package: str, parts: list[str]) -> list[str]:
-    """
-    Returns what to preload below the package.
-
-    :param parts: the rest of the imported name, such as `["stats", "norm"]` for `scipy.stats.norm`
-    """
-    subpackage = parts[0]
-    member = parts[1] if len(parts) > 1 else None
-    is_public_module = subpackage[0].islower()
-    if is_public_module and member == "api":
-        # statsmodels has its public names in modules such as `statsmodels.formula.api`.
-        return [f"{package}.{subpackage}.api"]
-    if is_public_module:
-        # `scipy.stats.norm` gives `scipy.stats`.
-        return [f"{package}.{subpackage}"]
-    if subpackage.startswith("_") and member is not None:
-        # A private module, such as `scipy._lib._util`, with which SciPy's optimizers wrap a function.
-        return [f"{package}.{subpackage}.{member}"]
-    # What remains is a class, such as `scipy.LowLevelCallable`, or a name such as `scipy.__version__`.
-    return []
-
-
-# Making a snapshot
-
-
-def _announce(modules: Iterable[str]) -> None:
+def _make(runtime: Runtime, modules: list[str], path: str, options: Sequence[str]) -> None:
+    """If a task has `.askee-preload`, the runtime runs that, and saves its memory before and after it."""
     packages = ", ".join(name for name in modules if "." not in name) or "its standard library"
     print(
         f"Preparing a snapshot of Python with {packages}. This happens once for each set of imports.",
         file=sys.stderr,
     )
-
-
-def _make(runtime: Runtime, source: bytes, options: Sequence[str]) -> bytes:
-    """
-    Returns a snapshot of what the source imports.
-
-    If a task has the file `.askee-preload`, the runtime runs that instead of the task's script, and saves
-    its memory before and after that in two more files.
-    """
-    files, messages = runtime.run_locally({".askee-preload": source}, b"", options)
-    if ".askee-after" not in files:
-        raise AskeeError("askee/runtime", messages.strip()[-1000:])
-    return encode_snapshot(files[".askee-before"], files[".askee-after"])
-
-
-@dataclass
-class _Range:
-    start: int
-    end: int
-
-
-def encode_snapshot(before: bytes, after: bytes) -> bytes:
-    """Encodes the blocks of memory that the imports have changed: a header, the blocks, and a checksum."""
-    ranges = _changed_ranges(before, after)
-    added_pages = (len(after) - len(before)) // _PAGE_BYTES
-    pairs = [_HEADER_PAIR.pack(added_pages, len(ranges))]
-    pairs += [_HEADER_PAIR.pack(_FIRST_ADDRESS + span.start, span.end - span.start) for span in ranges]
-    header = b"".join(pairs).ljust(_HEADER_BYTES, b"\0")
-    blocks = [memoryview(after)[span.start : span.end] for span in ranges]
-    content = b"".join([header, *blocks])
-    return content + _CHECKSUM.pack(zlib.crc32(content))
-
-
-def _changed_ranges(before: bytes, after: bytes) -> list[_Range]:
-    ranges: list[_Range] = []
-    zeros = bytes(_BLOCK_BYTES)
-    for start in range(0, len(after), _BLOCK_BYTES):
-        end = start + _BLOCK_BYTES
-        # Memory that was added starts as zeros.
-        old_block = before[start:end] or zeros
-        if after[start:end] == old_block:
-            continue
-        is_adjacent = bool(ranges) and ranges[-1].end == start
-        # Once the header is full, the last range grows to cover all further changes.
-        if is_adjacent or len(ranges) == _MAX_RANGES:
-            ranges[-1].end = end
-        else:
-            ranges.append(_Range(start, end))
-    return ranges
-
-
-# The cache
-
-
-def _file_name(source: bytes) -> str:
-    """Names a snapshot by the source that makes it, and by Askee's own code, which that source imports."""
-    guest_code = [read_content(GUEST_FILES[path]) for path in sorted(GUEST_FILES)]
-    digest = hashlib.sha256(b"".join([source, *guest_code])).hexdigest()
-    return f"{digest[:32]}.snapshot"
-
-
-def _is_first_need(path: Path) -> bool:
-    """Whether no process has made the snapshot, or has put that off with `_mark_as_needed`."""
-    return not path.exists() and not path.with_suffix(_NEEDED_SUFFIX).exists()
-
-
-def _mark_as_needed(path: Path) -> None:
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.with_suffix(_NEEDED_SUFFIX).touch()
-
-
-def _postpone_eviction(path: Path) -> None:
-    """Updates the access time, by which `_evict_oldest` goes."""
-    # The modification time must stay, because `Runtime.store` would otherwise upload the file again.
-    os.utime(path, ns=(time.time_ns(), path.stat().st_mtime_ns))
-
-
-def _is_cached(path: Path) -> bool:
-    """Whether an intact snapshot is at the path. A process verifies each checksum only once."""
-    if not path.exists():
-        return False
-    was_verified = path in _is_usable
-    return was_verified or _is_intact(path.read_bytes())
-
-
-def _is_intact(snapshot: bytes) -> bool:
-    if len(snapshot) <= _HEADER_BYTES:
-        return False
-    content = memoryview(snapshot)[: -_CHECKSUM.size]
-    return snapshot.endswith(_CHECKSUM.pack(zlib.crc32(content)))
-
-
-def _store(path: Path, snapshot: bytes) -> None:
-    """Adds a snapshot to the cache atomically, and evicts old ones. Raises `OSError` if space is short."""
-    folder = path.parent
-    folder.mkdir(parents=True, exist_ok=True)
-    disk = shutil.disk_usage(folder)
-    reserve = min(_RESERVE_SHARE * disk.total, _MAX_RESERVE_BYTES)
-    if disk.total > 0 and disk.free - len(snapshot) < reserve:
-        raise OSError(f"the disk of {folder} is too full")
-    with tempfile.TemporaryDirectory(dir=folder) as scratch:
-        written = Path(scratch, path.name)
-        written.write_bytes(snapshot)
-        os.replace(written, path)
-    _evict_oldest(folder)
-
-
-def _evict_oldest(folder: Path) -> None:
-    # Another process may be evicting or reading the same files.
-    with contextlib.suppress(OSError):
-        oldest_first = sorted(folder.glob("*.snapshot"), key=lambda file: file.stat().st_atime_ns)
-        for file in oldest_first[:-_MAX_CACHED]:
-            file.unlink()
+    source = PRELOAD.format(env=dict(runtime.env), folder=CODE_FOLDER, modules=modules).encode()
+    try:
+        with runtime.running_locally({".askee-preload": source}, b"", options) as (saved, messages):
+            if not (saved / ".askee-after").exists():
+                raise AskeeError("askee/runtime", messages.strip()[-1000:])
+            ask("store-snapshot", path=path, saved=str(saved))
+    except OSError, AskeeError:
+        _failures.add(path)
+        raise

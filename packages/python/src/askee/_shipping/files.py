@@ -1,8 +1,8 @@
 """
 The files that travel with a job: their paths in a task, and the checks before they are sent.
 
-`user_files` lists those of the option `files=`, which every task gets, without a folder's private files.
-A `File` goes only to the task of its item. `lay_out` creates such files in a folder, as a task sees them.
+Every task gets those of the option `files=`, and a `File` goes only to the task of its item. `lay_out`
+creates such files in a folder, as a task sees them.
 
 An *alias* is a further path at which a task finds a file of `files=`, so that code which uses the file's path
 on this computer still works. `absolute_aliases` and `aliases_beside_modules` choose them.
@@ -15,16 +15,13 @@ import os
 import re
 import shutil
 import sys
-import warnings
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path, PurePosixPath
 from typing import Union
 
 from .._agent import local_path
 from .._errors import AskeeError
-from .._inputs import read_file, same_name_error
-from .packages.descriptions import list_paths
-from .packages.private_files import is_private
+from .._inputs import read_file
 
 #: Files by their path in a task: their content, or a file of this machine.
 Files = Mapping[str, Union[bytes, Path]]
@@ -37,7 +34,6 @@ ITEMS_FOLDER = ".askee-items"
 _MAX_COPIED_BYTES = 16 * 1024 * 1024
 #: A task's input has at most 256 MiB, which include the call.
 _MAX_ITEM_MIB = 255
-_VERSION_CONTROL_FOLDERS = (".git", ".hg", ".svn")
 #: A task's paths are valid UTF-8, without backslashes and control characters.
 _FORBIDDEN_CHARACTERS = re.compile(r"[\\\x00-\x1f\ud800-\udfff]")
 #: What surrounds the name of a file or folder in source code, as in `"data/a.csv"`.
@@ -130,49 +126,9 @@ def _digest_file(path: Path, _state: FileState) -> str:
     return digest.hexdigest()
 
 
-class UserFiles(dict[str, Path]):
-    """The files of the option `files`, by their names in a task."""
-
-    #: The hidden and key-like files and subfolders that are left out of the given folders.
-    withheld: Sequence[Path] = ()
-
-    def describe_withheld(self) -> str | None:
-        if not self.withheld:
-            return None
-        here = Path.cwd()
-        shown = [str(path.relative_to(here) if path.is_relative_to(here) else path) for path in self.withheld]
-        return (
-            f"these hidden or key-like files are withheld, so tasks do not see them: {list_paths(shown)}. "
-            "If volunteers may read one, add its path to files="
-        )
-
-
-def user_files(paths: Sequence[str | os.PathLike[str]]) -> UserFiles:
-    """
-    Returns the given files, and those in the given folders that hold no secret, by their names in a task.
-
-    A path inside the current folder is named relative to that. Any other path gets its base name.
-    """
-    absolute_paths = [_absolute(given) for given in paths]
-    walker = _Walker(absolute_paths)
-    files: dict[str, Path] = {}
-    for given, path in zip(paths, absolute_paths):
-        if not path.exists():
-            raise AskeeError("askee/cannot-read", f"cannot read {os.fspath(given)}: there is no such file")
-        root = _root_of(path)
-        for file in walker.walk(path):
-            name = file.relative_to(root).as_posix()
-            # `../a/.env` and `../b/.env` have one base name, but their folders bring them too.
-            if files.setdefault(name, file) != file and walker.named.isdisjoint(path.parents):
-                raise same_name_error(name)
-    selected = UserFiles(sorted(files.items()))
-    selected.withheld = sorted(walker.withheld)
-    return selected
-
-
 def named_paths(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
     """Returns the given files and folders themselves, by their names in a task."""
-    return {path.relative_to(_root_of(path)).as_posix(): path for path in map(_absolute, paths)}
+    return {path.relative_to(_root_of(path)).as_posix(): path for path in map(absolute_path, paths)}
 
 
 def absolute_aliases(named: Mapping[str, Path], files: Files, shown: Sequence[bytes]) -> dict[str, str]:
@@ -180,7 +136,7 @@ def absolute_aliases(named: Mapping[str, Path], files: Files, shown: Sequence[by
     Returns aliases such as `{"/home/me/study/data": "data"}`, as far as they tell volunteers nothing new.
 
     :param named: the result of `named_paths`
-    :param files: the result of `user_files`
+    :param files: the files in and among those paths
     :param shown: what volunteers can read anyway. A folder that does not occur in it stays private
     """
     roots = {_root_of(path) for path in named.values()}
@@ -217,7 +173,7 @@ def aliases_beside_modules(named: Mapping[str, Path], module_files: Files, own: 
     if not named or not own:
         return {}
     shown_names = _names_in(own)
-    script_folder = _absolute(sys.path[0])
+    script_folder = absolute_path(sys.path[0])
     taken = {Path(".")}
     for file in map(Path, module_files):
         taken.update((file, *file.parents))
@@ -240,54 +196,13 @@ def _names_in(modules: Files) -> set[str]:
     return {name for text in (*modules, *sources) for name in _NAME_DELIMITERS.split(text)}
 
 
-def _absolute(given: str | os.PathLike[str]) -> Path:
+def absolute_path(given: str | os.PathLike[str]) -> Path:
     return Path(os.path.abspath(local_path(given)))
 
 
 def _root_of(path: Path) -> Path:
     """Returns the folder from which a path's name in a task starts: the current one, or the path's parent."""
     return Path.cwd() if path.is_relative_to(Path.cwd()) else path.parent
-
-
-class _Walker:
-    """Lists the files below the paths that the researcher has named. A named path is never withheld."""
-
-    def __init__(self, named: Sequence[Path]) -> None:
-        self.named = set(named)
-        self.withheld: set[Path] = set()
-        self._above_named = {folder for path in named for folder in path.parents}
-        self._allowed = {Path(os.path.realpath(path)) for path in named}
-
-    def walk(self, path: Path, below_named: str = "", ancestors: tuple[Path, ...] = ()) -> Iterator[Path]:
-        """
-        Yields a file, or the files below a folder. Raises `askee/outside-link` for a link to an unnamed path.
-
-        :param below_named: the path below the nearest named folder, such as `/keys/a.pem`
-        :param ancestors: the real paths of the folders that led here, so that a cycle of links ends
-        """
-        if path.is_file():
-            yield path
-            return
-        if not path.is_dir():
-            warnings.warn(f"{str(path)!r} is not sent: it is not a regular file", stacklevel=2)
-            return
-        real_path = path.resolve()
-        if real_path in ancestors:
-            return
-        for child in path.iterdir():
-            if child.name in _VERSION_CONTROL_FOLDERS:
-                continue
-            name = "" if child in self.named else f"{below_named}/{child.name}"
-            if name and child not in self._above_named and is_private(name, child):
-                self.withheld.add(child)
-                continue
-            if child.is_symlink() and child.exists() and not stays_inside(child, self._allowed):
-                raise AskeeError(
-                    "askee/outside-link",
-                    f"{str(child)!r} links to {os.path.realpath(child)!r}, outside of what you named. "
-                    "To send that too, add the link to files=. Nothing was sent",
-                )
-            yield from self.walk(child, name, (*ancestors, real_path))
 
 
 def stays_inside(path: Path, allowed: set[Path]) -> bool:

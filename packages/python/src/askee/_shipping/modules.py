@@ -19,7 +19,7 @@ import contextlib
 import functools
 import sys
 import warnings
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from pathlib import Path
 from types import ModuleType
 from typing import Any, NamedTuple, Protocol
@@ -51,6 +51,13 @@ _BUILT_IN = ("askee", "__main__")
 _MODULES_OPTION = "modules="
 
 
+class Withholding(NamedTuple):
+    #: The paths of the packages' files that are not sent, because they may hold a secret.
+    paths: frozenset[str]
+    #: What the researcher is told about the private files.
+    sentences: list[str]
+
+
 class RuntimeContents(Protocol):
     """What the volunteers' Python provides."""
 
@@ -64,6 +71,9 @@ class RuntimeContents(Protocol):
 
     def has(self, module: str) -> bool:
         """Whether it has this top-level module."""
+
+    def withhold(self, files: Mapping[str, Path], named: Collection[str]) -> Withholding:
+        """Decides which files of the chosen packages stay on this computer."""
 
 
 class LoadedModule(NamedTuple):
@@ -115,8 +125,9 @@ class Modules:
             runtime.limits,
             versions=runtime.packages,
         )
-        #: The number of files that `_packages` had when they were last copied to `files`.
-        self._copied_count = 0
+        self.withheld = Withholding(frozenset(), [])
+        #: The numbers of files and of named files that `_packages` had when they were last copied to `files`.
+        self._copied_counts = (0, 0)
 
     def is_available(self, name: str) -> bool:
         """Whether tasks have a module's top, given what was required so far."""
@@ -130,10 +141,6 @@ class Modules:
         """Returns those of `files` that belong to the researcher's own modules."""
         own = set(self.own)
         return {path: file for path, file in self.files.items() if top_of_path(path) in own}
-
-    def withheld_paths(self) -> set[str]:
-        """Returns the paths of the packages' files that are not sent, because they may hold a secret."""
-        return self._packages.private - self.files.keys()
 
     def require(self, name: str, user: str, is_optional: bool = False) -> None:
         """
@@ -200,7 +207,7 @@ class Modules:
 
     def announce(self) -> None:
         """Prints which installed packages are sent, and warns if they may give other results."""
-        if summary := self._packages.summary():
+        if summary := ". ".join(filter(None, [self._packages.summary(), *self.withheld.sentences])):
             _print_once(summary)
         for warning in (*self._packages.warnings(), *describe_rewritten_packages(self._packages.files)):
             warn_without_raising(warning)
@@ -312,11 +319,13 @@ class Modules:
         """Updates `imports` and `files` with what `_packages` has chosen."""
         # `imports` decides what a snapshot of the interpreter has loaded, which saves each task that work.
         self.imports |= self._packages.imports
-        has_new_files = len(self._packages.files) > self._copied_count
-        if has_new_files:
-            self._copied_count = len(self._packages.files)
-            for path, file in self._packages.files.items():
-                self.files.setdefault(path, file)
+        files, named = self._packages.files, self._packages.named_paths
+        if self._copied_counts != (len(files), len(named)):
+            self.withheld = self._runtime.withhold(files, named)
+            self._copied_counts = len(files), len(named)
+            for path, file in files.items():
+                if path not in self.withheld.paths:
+                    self.files.setdefault(path, file)
         self.files.update(self._packages.rewritten)
 
     def _add_local(self, name: str, is_named: bool = False) -> None:

@@ -39,6 +39,8 @@ class Request(TypedDict):
 class Answer(TypedDict):
     #: Each file's path below a folder of `sys.path` in a task, and its path here.
     files: list[tuple[str, str]]
+    #: The paths of those whose package the researcher has named.
+    named: list[str]
     #: The paths of those whose content is replaced, each with the new content in base64.
     rewritten: list[tuple[str, str]]
     #: For each import of the request, None or the message of `Unavailable`.
@@ -54,6 +56,7 @@ def main() -> None:
     problems = [_add(packages, wanted) for wanted in request["imports"]]
     answer = Answer(
         files=[(path, str(file)) for path, file in sorted(packages.files.items())],
+        named=sorted(packages.named_paths),
         rewritten=[(path, base64.b64encode(source).decode()) for path, source in packages.rewritten.items()],
         problems=problems,
         summary=packages.summary(),

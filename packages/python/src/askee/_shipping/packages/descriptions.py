@@ -10,11 +10,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Iterator, Mapping
 
 from .distribution import Distribution, project_of
-from .installed import top_of_path
 from .versions import find_conflicts
-
-#: The most files that a message lists.
-_MAX_LISTED = 10
 
 
 def describe_packages(
@@ -32,17 +28,6 @@ def describe_packages(
     yield f"Tasks get these packages from your Python: {', '.join(sorted(descriptions, key=str.lower))}"
     if left_out:
         yield f"A task fails if it needs {' or '.join(sorted(left_out))}, which cannot be sent"
-
-
-def describe_private_files(private_paths: set[str], sent_paths: Iterable[str], naming: str) -> Iterator[str]:
-    """Lists the files that may hold a secret: first those that are sent, and then those that are withheld."""
-    if sent := sorted(private_paths.intersection(sent_paths)):
-        yield f"Volunteers can read these hidden or key-like files of named packages: {list_paths(sent)}"
-    if withheld := sorted(private_paths.difference(sent_paths)):
-        yield f"These hidden or key-like files are withheld: {list_paths(withheld)}"
-        # The path of metadata begins like `name-1.0.dist-info`.
-        package = top_of_path(withheld[0]).partition("-")[0]
-        yield f"To send those of a package, {naming.format(package)}"
 
 
 def describe_fallbacks(unsent_tops: Iterable[str], naming: str) -> Iterator[str]:
@@ -84,9 +69,3 @@ def _describe(distribution: Distribution, size: int, is_named: bool) -> str:
     elif distribution.compiled:
         details += ", without its compiled code"
     return f"{distribution.label} ({details})"
-
-
-def list_paths(paths: list[str]) -> str:
-    omitted_count = len(paths) - _MAX_LISTED
-    shown = [path if path.isprintable() else ascii(path) for path in paths[:_MAX_LISTED]]
-    return ", ".join(shown) + (f" and {omitted_count} more" if omitted_count > 0 else "")

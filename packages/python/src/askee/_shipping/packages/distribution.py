@@ -22,7 +22,6 @@ from pathlib import Path
 
 from .imports import When, imports_of
 from .installed import LIBRARY, is_installed, is_module, module_name, path_of, prefixes, top_of_path, walk
-from .private_files import has_private_name, is_private
 
 #: The first bytes of programs for Linux and macOS.
 _EXECUTABLE_MAGIC = (b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe")
@@ -172,13 +171,6 @@ class Distribution:
             if file == self.info or _SENT_METADATA.fullmatch(file.relative_to(self.info).parts[0]):
                 files[file.relative_to(self.info.parent).as_posix()] = file
         return files
-
-    @functools.cached_property
-    def private(self) -> frozenset[str]:
-        """The paths among `files` and `metadata` that may hold a secret."""
-        # A project's description may show a key as an example, so only the names of metadata count.
-        paths = [path for path, file in self.files.items() if is_private(path, file)]
-        return frozenset([*paths, *filter(has_private_name, self.metadata)])
 
     def contains(self, path: str) -> bool:
         """Whether a file is really the distribution's, rather than a link that leaves its package."""

@@ -18,18 +18,11 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
-from .descriptions import (
-    describe_fallbacks,
-    describe_packages,
-    describe_private_files,
-    describe_version_conflicts,
-    format_size,
-)
+from .descriptions import describe_fallbacks, describe_packages, describe_version_conflicts, format_size
 from .distribution import Distribution, normalize_project
 from .environment import current_environment
 from .imports import When, imports_of
 from .installed import LIBRARY, is_installed, module_name, path_of, prefixes, top_of, top_of_path
-from .private_files import is_private
 from .tracing import Sources, StandIns, Tracer, Unavailable
 from .unused_imports import STAND_IN_FILES
 
@@ -78,7 +71,7 @@ class Packages:
         :param naming: how the researcher names a package, as a format for messages
         :param versions: those of the runtime's packages, by distribution name
         """
-        #: The files to send.
+        #: The files to send, from which the caller must still withhold the private ones.
         self.files: _Files = {}
         #: What is sent instead of a file's content, by path, where an import was replaced by a stand-in.
         self.rewritten: dict[str, bytes] = {}
@@ -88,8 +81,8 @@ class Packages:
         self.imports: set[str] = set()
         #: The runtime's packages that the sent packages may import at any time.
         self.libraries: set[str] = set()
-        #: The paths of the chosen packages' files that may hold a secret, whether or not they are sent.
-        self.private: set[str] = set()
+        #: The paths of the named packages' files, which are sent even if they may hold a secret.
+        self.named_paths: set[str] = set()
         self._has = has
         self._naming = naming
         self._environment = current_environment()
@@ -180,7 +173,7 @@ class Packages:
 
     def add_named_files(self, files: _Files) -> None:
         """Adds files from the folder of a named module, even those that may hold a secret."""
-        self.private.update(path for path, file in files.items() if is_private(path, file))
+        self.named_paths.update(files)
         self._include(files)
 
     def obstacle(self, name: str) -> Unavailable | None:
@@ -192,12 +185,8 @@ class Packages:
         return None
 
     def summary(self) -> str | None:
-        """Describes what is sent and what is withheld. Returns None if that is nothing."""
-        sentences = [
-            *describe_packages(self._sent_bytes(), self._named, self._left_out),
-            *describe_private_files(self.private, self.files, self._naming),
-        ]
-        return ". ".join(sentences) or None
+        """Describes what is sent. Returns None if that is nothing."""
+        return ". ".join(describe_packages(self._sent_bytes(), self._named, self._left_out)) or None
 
     def warnings(self) -> list[str]:
         """Returns the reasons why these packages may give other results in a task."""
@@ -267,7 +256,7 @@ class Packages:
         Returns the distributions, and their direct and indirect requirements that a task can import.
 
         Whatever is already chosen is left out. With `is_named`, the given distributions are kept even then,
-        so that `_choose_named` can add the private files that were withheld before.
+        so that `_choose_named` can mark their files as named.
         """
         # The loop appends to this queue.
         queue = [given for given in dict.fromkeys(distributions) if is_named or given not in self._chosen]
@@ -328,7 +317,7 @@ class Packages:
         self._record_choice(sources, files_of, sizes)
 
     def _choose_named(self, sources: Sources, distributions: list[Distribution]) -> None:
-        """Adds without checks. A named distribution that is already chosen gains its private files."""
+        """Adds without checks. The files of a named distribution that is already chosen become named."""
         files_of = {distribution: self._files_to_send(distribution) for distribution in distributions}
         self._record_choice(sources, files_of, _sizes(files_of))
 
@@ -339,8 +328,8 @@ class Packages:
         for distribution, files in files_of.items():
             self._record_left_out(distribution)
             self._include(files)
-            if files:
-                self.private |= distribution.private
+            if distribution in self._named:
+                self.named_paths.update(files)
         # `files_of` lacks a traced module that lies in a `tests` folder, or that several projects share.
         self._include({path_of(module, file): file for module, file in sources.items()})
         self._tracer.sent.update(sources)
@@ -383,8 +372,7 @@ class Packages:
         if tops and not wanted:
             return {}
         files = {path: file for path, file in distribution.files.items() if top_of_path(path) in wanted}
-        withheld = () if distribution in self._named else distribution.private
-        return {path: file for path, file in (files | distribution.metadata).items() if path not in withheld}
+        return files | distribution.metadata
 
     def _is_wanted(self, top: str, distribution: Distribution) -> bool:
         """Whether the distribution's copy of a top-level module is to be sent."""
