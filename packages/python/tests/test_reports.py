@@ -235,7 +235,7 @@ class Unsent(unittest.TestCase):
             file = pathlib.Path(folder, "a\x7f.txt")
             file.touch()
             text = UnsentPaths([folder]).explain(Result(0, None, _missed_paths=(str(file),)))
-        self.assertIn(rf"Use the relative path '{file.parent.name}/a\u007f.txt'", text)
+        self.assertIn(rf"Use the relative path '{file.parent.name}/a\u{{7f}}.txt'", text)
 
 
 class AbsolutePaths(unittest.TestCase):
