@@ -7,7 +7,7 @@ import { RUNTIME_GENERATION } from '../../packages/jobs/src/python/generation.ts
 import { addStandIns, LAUNCHER } from '../../packages/jobs/src/python/launcher.ts'
 
 const PACKAGE = join(import.meta.dirname, '../../packages/python/src/askee')
-const GUEST_FILES = ['_guest/**/*.py', '_moved.py', '_shipping/packages/unsent_module.py']
+const GUEST_FILES = ['_guest/**/*.py', '_shipping/packages/unsent_module.py']
 const ADVICE = `Code that runs in the sandbox has changed. If no finished result can change, put the received digests into
 test/meta/python-generations.json. Otherwise also raise the generation, which makes users compute their jobs again.
 Every change of the launcher does that, because its bytes are among each task's arguments. So does one of unsent_module.py,

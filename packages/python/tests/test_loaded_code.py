@@ -1,14 +1,13 @@
 """
-Tests that askee.map sends the text of the loaded code, whatever was defined or edited since.
+Tests that askee.map sends the loaded code, whatever was defined or edited since.
 
 The tests use the fake sandbox of `support`.
 """
 
-import tempfile
 import textwrap
 import unittest
 
-from support.scripts import SOURCE_ROOT, read_support_module, run_python, run_with_prelude, write_modules
+from support.scripts import run_with_prelude
 
 HELPERS = """
 import collections, dataclasses, enum, importlib, linecache, sys, textwrap, typing
@@ -95,7 +94,7 @@ class RedefinedClasses(unittest.TestCase):
         """
         self.assertEqual(run(script), ["[1, 2]", "[(1, 2), (2, 2)]"])
 
-    def test_a_class_is_refused_if_its_values_cannot_be_told_or_have_moved(self):
+    def test_an_enum_keeps_the_values_that_its_statement_has_computed(self):
         script = """
             cell("class Level(enum.Enum): LOW = abs(1)")
             old = Level.LOW
@@ -107,11 +106,7 @@ class RedefinedClasses(unittest.TestCase):
             RATE = 2
             print(attempt(lambda rate: rate.value, Rate.LOW))
         """
-        current, ambiguous, moved = run(script)
-        self.assertEqual(current, "[2]")
-        self.assertIn("class Level, but it was defined again", ambiguous)
-        self.assertRegex(moved, "present value of RATE, .* differs in its values. Give each value")
-        self.assertNotIn("has changed", moved)
+        self.assertEqual(run(script), ["[2]", "[1]", "[1]"])
 
     def test_a_class_keeps_the_base_and_values_of_variables_that_were_assigned_again(self):
         script = """
@@ -130,38 +125,7 @@ class RedefinedClasses(unittest.TestCase):
 
 
 class UneditedClasses(unittest.TestCase):
-    #: Only the proof that the file is unedited can accept this module.
-    OPAQUE = """
-        class A:
-            tmp = 3
-        delattr(A, "tmp")
-        def work(_): return hasattr(A, "tmp")
-    """
-
-    def test_a_file_that_is_older_than_the_process_is_accepted(self):
-        with tempfile.TemporaryDirectory() as folder:
-            main = "import model, askee, plain\n"
-            main += "print(askee.map(model.work, [0], local=True, compare='off').values())"
-            model = textwrap.dedent(self.OPAQUE)
-            write_modules(folder, {"plain": read_support_module("plain"), "main": main, "model": model})
-            self.assertEqual(run_python(folder, ["main.py"], PYTHONPATH=str(SOURCE_ROOT)), ["[False]"])
-
-    def test_a_file_that_was_written_before_its_import_or_reload_is_accepted(self):
-        script = f"""
-            pathlib.Path("model.py").write_text({textwrap.dedent(self.OPAQUE)!r})
-            importlib.invalidate_caches()
-            import model
-            print(attempt(model.work, 0))
-            edit(model, "class A:", "class A(dict):")
-            print(attempt(model.work, 0))
-            importlib.reload(model)
-            print(attempt(model.work, 0))
-        """
-        written, edited, reloaded = run(script)
-        self.assertEqual((written, reloaded), ("[False]", "[False]"))
-        self.assertIn("another class A.", edited)
-
-    def test_a_reload_from_stale_bytecode_proves_nothing(self):
+    def test_a_reload_from_stale_bytecode_leaves_the_loaded_class(self):
         script = """
             sys.pycache_prefix, sys.dont_write_bytecode = None, False
             os.utime("model.py", (1000.1, 1000.1))
@@ -173,8 +137,7 @@ class UneditedClasses(unittest.TestCase):
             importlib.reload(model)
             print(attempt(lambda _: model.Level.LOW.value, 0))
         """
-        (refusal,) = run(script, model="import enum\nclass Level(enum.Enum): LOW = 1")
-        self.assertIn("another class Level.", refusal)
+        self.assertEqual(run(script, model="import enum\nclass Level(enum.Enum): LOW = 1"), ["[1]"])
 
     def test_later_statements_of_a_module_are_not_taken_for_edits(self):
         model = """
@@ -263,46 +226,39 @@ class EditedModules(unittest.TestCase):
             LOW = 1
     """
 
-    def test_an_edit_of_a_class_is_refused(self):
+    def test_a_task_gets_the_loaded_classes_after_an_edit(self):
         script = """
             import model
-            original = pathlib.Path("model.py").read_text()
             for old, new in [
                 ("left right", "right left"),
                 ("north: int; east: int", "east: int; north: int"),
                 ("Fit(Base)", "Fit"),
                 ("rate: int = 1", "rate: int = 2"),
-                ("rate: int = 1", "rate: int = 1; size = 2"),
                 ("by=2", "by=3"),
                 ("    def scaled", "    def __len__(self): return 0\\n    def scaled"),
                 ("LOW = 1", "LOW = 2"),
-                ("size = 1", "size = 2  # A task gets the loaded value."),
+                ("size = 1", "size = 2"),
             ]:
                 edit(model, old, new)
-                print(attempt(lambda _: model.Base.size, 0))
-                pathlib.Path("model.py").write_text(original)
+            def work(_):
+                fit = model.Fit()
+                return model.Pair(1, 2).left, model.Site(1, 2), fit.scaled(), fit.size, bool(fit), model.Level(1)
+            print(attempt(work, 0) == [work(0)])
         """
-        *refusals, accepted = run(script, model=self.MODEL)
-        self.assertEqual(accepted, "[1]")
-        for refusal, name in zip(refusals, ["Pair", "Site", *["Fit"] * 5, "Level"]):
-            self.assertIn(f"so volunteers would run another class {name}.", refusal)
+        self.assertEqual(run(script, model=self.MODEL), ["True"])
 
-    def test_a_second_definition_that_was_appended_is_refused_until_it_is_loaded(self):
+    def test_a_second_definition_that_was_appended_counts_once_it_is_loaded(self):
         script = """
             import model
-            for addition in ("def rate(): return 2", "class Level(enum.Enum): LOW = 2"):
-                edit(model, "# End", addition + "\\n# End")
-                print(attempt(lambda _: model.rate() + model.Level.LOW.value, 0))
-                importlib.reload(model)
-                print(attempt(lambda _: model.rate() + model.Level.LOW.value, 0))
+            edit(model, "# End", "def rate(): return 2\\nclass Level(enum.Enum): LOW = 2")
+            print(attempt(lambda _: model.rate() + model.Level.LOW.value, 0))
+            importlib.reload(model)
+            print(attempt(lambda _: model.rate() + model.Level.LOW.value, 0))
         """
         model = "import enum\ndef rate(): return 1\nclass Level(enum.Enum): LOW = 1\n# End"
-        function_refusal, first, class_refusal, second = run(script, model=model)
-        self.assertIn("another function rate.", function_refusal)
-        self.assertIn("another class Level.", class_refusal)
-        self.assertEqual((first, second), ("[3]", "[4]"))
+        self.assertEqual(run(script, model=model), ["[2]", "[4]"])
 
-    def test_objects_from_before_a_reload_keep_their_class_or_are_refused(self):
+    def test_objects_from_before_a_reload_keep_their_class(self):
         script = """
             import model
             site, fit, level = model.Site(1, 2), model.Fit(), model.Level.LOW
@@ -311,7 +267,6 @@ class EditedModules(unittest.TestCase):
             importlib.reload(model)
             print(attempt(lambda one: (one.north, one.first()), site, model.Site(1, 2)))
             print(attempt(lambda one: one.value, level))
-            # That call has read the file, so this version is known after the next reload.
             level = model.Level.LOW
             edit(model, "LOW = 22", "LOW = 333")
             edit(model, "by * self.rate", "by + self.rate")
@@ -319,10 +274,7 @@ class EditedModules(unittest.TestCase):
             pairs = (level, fit), (model.Level.LOW, model.Fit())
             print(attempt(lambda pair: (pair[0].value, pair[1].scaled()), *pairs))
         """
-        sites, refusal, versions = run(script, model=self.MODEL)
-        self.assertEqual(sites, "[(1, 1), (2, 1)]")
-        self.assertIn("class Level, but model.py has changed", refusal)
-        self.assertEqual(versions, "[(22, 2), (333, 3)]")
+        self.assertEqual(run(script, model=self.MODEL), ["[(1, 1), (2, 1)]", "[1]", "[(22, 2), (333, 3)]"])
 
     def test_an_alias_of_an_earlier_class_does_not_receive_the_objects_of_the_new_one(self):
         script = """
@@ -334,7 +286,7 @@ class EditedModules(unittest.TestCase):
         """
         self.assertEqual(run(script, model=self.MODEL), ["1"])
 
-    def test_a_function_gets_the_text_that_compiles_to_it(self):
+    def test_a_function_is_sent_as_it_was_loaded(self):
         script = """
             import model
             first, second = model.make()
@@ -347,9 +299,7 @@ class EditedModules(unittest.TestCase):
             print(attempt(scope["f"], 0))
         """
         model = "def make(): return lambda x: x + 1, lambda x: x - 1"
-        swapped, refusal = run(script, model=model, tool="def f(x): return 1")
-        self.assertEqual(swapped, "[1, -1]")
-        self.assertIn("the text of tool.py does not match what is loaded", refusal)
+        self.assertEqual(run(script, model=model, tool="def f(x): return 1"), ["[1, -1]", "[1]"])
 
     def test_a_function_within_a_method_finds_private_attributes(self):
         script = """
@@ -404,7 +354,6 @@ class Marimo(unittest.TestCase):
         # This does to the cell what marimo does when the notebook runs as a script.
         script = """
             import ast
-            sys.modules["marimo"] = type(sys)("marimo")
             tree = ast.parse(pathlib.Path("notebook.py").read_text())
             for node in ast.walk(tree):
                 if isinstance(node, ast.Constant) and isinstance(node.value, str):

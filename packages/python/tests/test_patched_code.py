@@ -85,17 +85,6 @@ class NestedClasses(Cases):
             ("class A:\n class B:\n  class C: pass\nx = A.B.C()", "type(x) is A.B.C"),
         )
 
-    def test_an_unchanged_one_adds_nothing_to_the_call(self):
-        script = f"""import dataclasses
-{NESTED} @dataclasses.dataclass
- class D: n: int = 1; items: list = dataclasses.field(default_factory=list)
-from askee._shipping import changed_names, class_patches, class_source
-statement = class_source.class_source(A, globals()).statement
-print(class_patches.PatchFinder([], changed_names.ChangedNames(), bool).find(A, statement))
-print(class_patches.deleted_paths(A, statement))
-"""
-        self.assertEqual(run_with_prelude(script), ["{}", "[]"])
-
 
 class ScriptClasses(Cases):
     def test_changes_to_methods_and_special_members_arrive(self):
@@ -163,7 +152,7 @@ class ScriptClasses(Cases):
             script = "S = sentinel('S')\nprint(unchecked(lambda item: item is S, [S, 1, S]).values())"
             self.assertEqual(run_with_prelude(script), ["[True, False, True]"])
 
-    def test_a_method_that_attrs_has_generated_is_made_again(self):
+    def test_a_method_that_attrs_has_generated_arrives(self):
         # Like attrs, this compiles `__init__` from a registered text, with a name that a class mangles.
         library = """import linecache
 def define(kind):
@@ -261,9 +250,7 @@ same, changed = Frozen(), Frozen()
         edit = "x = pathlib.Path('m.py')\nx.write_text(x.read_text().replace('width = 1', 'width = 2'))"
         self.assert_native((f"import m\n{edit}", "m.Model.Layer.width"), m=MODULE)
 
-    def test_a_change_that_cannot_be_sent_causes_a_warning(self):
-        script = (
-            f"{SETUP}import m\nm.LOCK = threading.Lock()\nunchecked(lambda _: bool(m.LOCK), [0]).values()"
-        )
-        (warning,) = run_with_prelude(f"{script}\nprint(warned[0])", m=MODULE)
-        self.assertRegex(warning, r"changes m\.LOCK, but its value cannot be sent.*initializer")
+    def test_a_change_that_cannot_be_sent_is_refused(self):
+        script = f"{SETUP}import m\nm.LOCK = threading.Lock()\nunchecked(lambda _: bool(m.LOCK), [0])"
+        with self.assertRaisesRegex(AssertionError, r"changes m\.LOCK, but its value cannot be sent.*initializer"):
+            run_with_prelude(script, m=MODULE)

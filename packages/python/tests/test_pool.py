@@ -243,7 +243,7 @@ class Session(unittest.TestCase):
         """
         self.assertEqual(run(script, model=model), ["[(7, 8, 9, None)]"])
 
-    def test_edited_code_is_refused_until_it_is_reloaded(self):
+    def test_an_edited_module_is_refused_until_it_is_reloaded(self):
         script = """
             import importlib, model
             pathlib.Path("model.py").write_text("def f(x): return x + 1000")
@@ -251,7 +251,7 @@ class Session(unittest.TestCase):
             pathlib.Path(__file__).write_text(pathlib.Path(__file__).read_text().replace("x + 1", "x + 2"))
             for function in (model.f, g):
                 try:
-                    unchecked(function, [1])
+                    print(unchecked(function, [1]).values())
                 except askee.AskeeError as error:
                     print(error.code)
             importlib.reload(model)
@@ -259,7 +259,7 @@ class Session(unittest.TestCase):
             print(unchecked(model.f, [1]).values())
         """
         self.assertEqual(
-            run(script, model="def f(x): return x + 1"), ["askee/no-source", "askee/no-source", "[1001]"]
+            run(script, model="def f(x): return x + 1"), ["askee/no-source", "[2]", "[1001]"]
         )
 
     def test_an_executor_has_pool_options_and_returns_own_classes_exceptions_and_warnings(self):

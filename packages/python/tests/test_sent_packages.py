@@ -175,8 +175,7 @@ class UpgradedPackages(Projects):
         self.install("old", {"old.py": ""})
         os.utime(self.site / "old.py", (1, 1))
         self.addCleanup(sys.modules.pop, "old")
-        with mock.patch("askee._shipping.load_record._predates_process", return_value=True):
-            importlib.import_module("old")
+        importlib.import_module("old")
         os.link(self.site / "old.py", self.root / "link")
         self.assertEqual((self.send("import old"), self.warnings), (["old.py"], []))
 

@@ -72,6 +72,21 @@ class Settings(unittest.TestCase):
         }
         self.assertEqual(in_second_task, changed)
 
+    def test_a_changed_setting_that_a_task_cannot_apply_is_an_error(self):
+        script = """
+            import library as lib
+            lib.options.size = 2
+            (result,) = unchecked(lib.f, [0])
+            print(result.error.splitlines()[-1])
+        """
+        library = textwrap.dedent("""
+            import os, types
+            options = None if "SANDBOX" in os.environ else types.SimpleNamespace()
+            def f(x): return x
+        """)
+        (error,) = run(script, **{"site-packages/library": library})
+        self.assertIn("your setting library.options.size cannot be applied in a task: AttributeError", error)
+
     def test_variables_of_a_library_are_sent_without_credentials_or_cause_a_warning(self):
         script = """
             import library as lib, prepare

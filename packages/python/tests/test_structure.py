@@ -6,10 +6,8 @@ README.md has the map of the package.
 
 import ast
 import graphlib
-import importlib
 import importlib.util
 import pathlib
-import pickle
 import subprocess
 import sys
 import unittest
@@ -47,7 +45,7 @@ class Structure(unittest.TestCase):
     def test_each_program_imports_only_what_it_has_where_it_runs(self):
         allowed = {
             "askee._guest.stand_ins": ("askee._guest.stand_ins",),
-            "askee._guest": ("askee._guest", "askee._moved"),
+            "askee._guest": ("askee._guest",),
             "askee._shipping": (
                 *("askee._shipping", "askee._guest"),
                 *("askee._agent", "askee._errors", "askee._inputs", "askee._limits"),
@@ -67,12 +65,6 @@ class Structure(unittest.TestCase):
 
 class PickledNames(unittest.TestCase):
     def test_a_new_process_finds_the_modules_that_pickles_name(self):
-        for name in ("_codec.loads", "_guest_model.Model", "_guest_numba.declare"):
+        for name in ("_codec.Record", "_guest_model.Model"):
             stream = "caskee.{}\n{}\n.".format(*name.split(".")).encode()
             subprocess.run([sys.executable, "-c", f"import pickle; pickle.loads({stream!r})"], check=True)
-
-    def test_pickled_calls_name_numba_s_helpers_by_their_fixed_module(self):
-        module = importlib.import_module("askee._guest.numba")
-        for name in ("parse_type", "make_dispatcher", "declare", "make_ufunc", "make_list", "make_dict"):
-            expected = f"caskee._guest_numba\n{name}\n".encode()
-            self.assertIn(expected, pickle.dumps(getattr(module, name), protocol=0))

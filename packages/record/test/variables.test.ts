@@ -8,6 +8,7 @@ import { chooseCaseCount } from '@askee/core/testing'
 import { encodeProgramInput } from '@askee/wasi'
 import * as fc from 'fast-check'
 import { beforeAll, describe, expect, it } from 'vitest'
+import { findSources } from '../src/format/python.ts'
 import { listRecord } from '../src/index.ts'
 import { findVariables } from '../src/inventory/variables.ts'
 import { createFunctionJob } from './function-job.ts'
@@ -16,7 +17,7 @@ import { type Job, recordOf, signJob, storeJob } from './support.ts'
 const hasPython = spawnSync('python3', ['-V']).status === 0
 
 const STUDY = `
-import functools, json, math, sys
+import dataclasses, enum, functools, json, math, sys
 import config
 from askee._guest import rebuild
 from askee._client.runtime import Runtime
@@ -33,8 +34,20 @@ class Large:
         return rebuild.load_value, (".askee-" + "0" * 64,)
 table = Large()
 
+class Token(enum.Enum):
+    LAB = "secret"
+
+@dataclasses.dataclass(slots=True)
+class Login:
+    password: str = "secret"
+
+api_key = "secret"
+exec("def without_text(): return api_key")
+
 class Model:
     prior = [1, 2]
+    kinds = Token, Login
+    check = staticmethod(without_text)
     def __init__(self):
         self.weights = [3]
     def fit(self, k):
@@ -45,7 +58,7 @@ def make(cohort):
         return math.sqrt(k), patients, table, cohort, config.sites, f
     return f
 
-modules = frozenset({"builtins", "functools", "math", "askee"})
+modules = frozenset(sys.stdlib_module_names)
 shipment = Shipment(Modules(Runtime([], [], {}, modules, {}), []), Settings.read())
 functions = [functools.partial(make([5]), ages=[60]), Model().fit]
 print(json.dumps([shipment.pack({i: (f, (1,), {})}).pickled.hex() for i, f in enumerate(functions)]))
@@ -103,9 +116,13 @@ describe.skipIf(!hasPython)("the Python package's calls", () => {
         .map(({ name }) => name)
         .sort(),
     ).toEqual([
+      'Login.password',
+      'Model.kinds',
       'Model.prior',
+      'Token.LAB',
       'ages (argument of partial)',
       'ages (default of f)',
+      'api_key',
       'arms (default of f)',
       'cohort (closure of f)',
       'config.sites',
@@ -117,7 +134,16 @@ describe.skipIf(!hasPython)("the Python package's calls", () => {
 
   it('CMP-24 give a page that names the variables, and the command that reads the values', async () => {
     const page = String((await recordOf(createJob(batches))).get('ro-crate-preview.html'))
-    expect(page).toMatch(/<dt>Variables<\/dt>.*patients.*askee results RECORD/s)
+    expect(page).toMatch(/<dt>Variables<\/dt>.*patients.*override what a module's file.*askee results RECORD/s)
+  })
+
+  it('CMP-24 show the heading of a class, and label bytecode', () => {
+    expect(findSources(batches[1]!)).toEqual(
+      expect.arrayContaining([
+        'class Login: ...  # password',
+        expect.stringMatching(/^def without_text.*Sent as bytecode/),
+      ]),
+    )
   })
 
   it('CMP-24 give sizes or are refused, however they are damaged', async () => {

@@ -1,6 +1,6 @@
 /** The zip archive with the library of a Python runtime. */
 import { open, readFile } from 'node:fs/promises'
-import { deflateRawSync } from 'node:zlib'
+import { deflateRawSync, inflateRawSync } from 'node:zlib'
 
 /** The exit code of a task that imports an omitted package. */
 export const OMITTED_PACKAGE_EXIT_CODE = 121
@@ -45,6 +45,16 @@ export async function listZipEntries(path: string): Promise<ZipEntry[]> {
     at = nameEnd + directory.readUInt16LE(at + 30) + directory.readUInt16LE(at + 32)
   }
   return entries
+}
+
+/** Returns the content of a file in a zip archive. */
+export async function readZipEntry(path: string, { offset, storedBytes }: ZipEntry): Promise<Buffer> {
+  await using file = await open(path)
+  const { buffer: header } = await file.read(Buffer.alloc(LOCAL_HEADER_BYTES), { position: offset })
+  const position = offset + LOCAL_HEADER_BYTES + header.readUInt16LE(26) + header.readUInt16LE(28)
+  const { buffer: stored } = await file.read(Buffer.alloc(storedBytes), { position })
+  const isCompressed = header.readUInt16LE(8) !== 0
+  return isCompressed ? inflateRawSync(stored) : stored
 }
 
 /**

@@ -10,7 +10,7 @@ import { type JobContext, note } from '../events.ts'
 import { listFolder, tryStat } from '../inputs/files.ts'
 import { type MountedFile, walkFiles } from '../inputs/task-paths.ts'
 import { digestOfCode } from '../program/converted.ts'
-import { listZipEntries } from './archive.ts'
+import { listZipEntries, readZipEntry } from './archive.ts'
 import { deriveRuntime } from './edits.ts'
 import { LAUNCHER } from './launcher.ts'
 import { type PythonLimits, pythonLimits } from './limits.ts'
@@ -25,6 +25,7 @@ const DEFAULT_RUNTIME: PinnedWheel = {
   diskBytes: 260e6,
 }
 const LIBRARY = '/usr/local/lib'
+const LIBRARY_ARCHIVE = /^\/usr\/local\/lib\/[^/]+\.zip$/
 /** The file name of the default runtime's standard library archive. */
 const ARCHIVE = 'python-stdlib.zip'
 /** Public Python modules that are compiled into the interpreter, and so have no file in the standard library. */
@@ -152,7 +153,7 @@ export async function listRuntimeContents({ library, module }: InterpreterRuntim
   const limits = pythonLimits(isDefaultRuntime(module))
   const build = digestOfCode('packages/jobs/src/inputs', 'packages/jobs/src/python')
   const archives = new Set(
-    library.filter(({ path }) => /^\/usr\/local\/lib\/[^/]+\.zip$/.test(path)).map(({ source }) => source),
+    library.filter(({ path }) => LIBRARY_ARCHIVE.test(path)).map(({ source }) => source),
   )
   const paths = [
     ...(await Promise.all([...archives].map(listZipEntries))).flat().map(({ name }) => name),
@@ -171,4 +172,15 @@ export async function listRuntimeContents({ library, module }: InterpreterRuntim
     limits,
     build,
   }
+}
+
+/**
+ * Returns the four bytes that identify the version of a runtime's bytecode, in hexadecimal. They start each compiled
+ * module of its library's archive. Undefined if it has none.
+ */
+export async function readBytecodeVersion({ library }: InterpreterRuntime): Promise<string | undefined> {
+  const archive = library.find(({ path }) => LIBRARY_ARCHIVE.test(path))?.source
+  if (archive === undefined) return undefined
+  const compiled = (await listZipEntries(archive)).find(({ name }) => name.endsWith('.pyc'))
+  return compiled && (await readZipEntry(archive, compiled)).toString('hex', 0, 4)
 }

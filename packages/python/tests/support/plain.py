@@ -15,7 +15,7 @@ from askee._client import runtime
 #: The top-level modules that a task may import.
 MODULES = """
     builtins collections copyreg dataclasses datetime decimal enum fractions functools itertools math operator
-    os pathlib random sys time uuid warnings xml
+    os pathlib random sys time uuid warnings xml abc annotationlib reprlib threading types typing
 """
 
 

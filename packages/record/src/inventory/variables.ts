@@ -1,12 +1,18 @@
 /** Names the variables among a function's pickled calls, as `_shipping/pickler.py` writes them. */
 import { type Data, fieldsOf, isNode, type Node, unlessMalformed } from '../format/plain/data.ts'
+import { nameOf } from '../format/plain/objects.ts'
 import { readPickles } from '../format/plain/pickle.ts'
 
 /** The callables that rebuild code instead of data. */
 const MAKES_CODE =
-  /^(?:askee\..*\.(?:make_(?:function|class|module|cached|warning)|module_value)|functools\.singledispatch)$/
+  /^(?:askee\..*\.(?:make_(?:function|class|module|cached|warning|descriptor|dataclass)|module_value|take_method)|functools\.singledispatch|_?collections\._tuplegetter)$/
 /** The entries that only describe a definition. */
 const INTERNAL = /^(?:__(?:name|qualname|module|package|doc|defaults|kwdefaults)__|<annotations>)$/
+/** The members that Python, `dataclasses`, `abc`, `enum` and `typing` store in a class. */
+const GENERATED_MEMBER =
+  /^(?:__(?:annotations|dataclass_\w+|match_args|slots|hash|orig_bases|(?:type_)?param(?:eter)?s|abstractmethods|\w*protocol_\w+|total|\w+_keys)__|_fields|_boundary_|_is_\w*protocol)$/
+/** The number of fields in a `ClassState`. Up to Askee 0.7.0, a class traveled as its statement, with more. */
+const CLASS_STATE_FIELDS = 4
 /** The parts of a signature: a string, a comment, a word, or another character. */
 const TOKEN = /"(?:[^"\\\n]|\\.)*"?|'(?:[^'\\\n]|\\.)*'?|#.*|[\p{L}\p{N}_]+|\S/gu
 const MAX_SIGNATURE_LENGTH = 4096
@@ -112,6 +118,12 @@ class VariableFinder {
       const parameters = defaults.length === 0 ? [] : findDefaulted(tupleOf(argumentsOf(object)[0])[0])
       for (const [i, value] of defaults.entries())
         this.#add(`${parameters[i] ?? `no. ${i + 1}`} (default of ${name})`, value)
+    } else if (maker === 'askee._guest.make_class' && state.length === CLASS_STATE_FIELDS)
+      this.#addClass(object)
+    else if (maker === 'askee._guest.make_dataclass') {
+      const [name, fields] = argumentsOf(object)
+      for (const [field, , , options] of this.#elements(fields).map(tupleOf))
+        this.#add(`${textOf(name)}.${textOf(field)}`, new Map(this.#entries(options)).get('default'))
     } else if (maker === 'askee._guest.make_class') {
       const [, globals, key, members, defaults] = state
       const name = textOf(key).replace(/^.*:/s, '')
@@ -125,6 +137,18 @@ class VariableFinder {
         const [kind, members] = tupleOf(patch)
         this.#addAll(members, (member) => `${textOf(fieldsOf(kind, 'global')?.[1])}.${member}`)
       }
+  }
+
+  #addClass(kind: Node): void {
+    const [preparations, key, members, decorators] = tupleOf(kind.state)
+    const name = textOf(key).replace(/^.*:/s, '')
+    const choices = this.#elements(argumentsOf(kind).at(-1)).map(tupleOf)
+    // A preparation sets an attribute of a choice, or a method.
+    const prepared = this.#elements(preparations).flatMap((call) => (isNode(call) ? [argumentsOf(call).slice(1)] : []))
+    for (const [member, value] of [...this.#entries(members), ...choices, ...prepared])
+      if (!INTERNAL.test(textOf(member)) && !GENERATED_MEMBER.test(textOf(member)))
+        this.#add(`${name}.${textOf(member)}`, value)
+    for (const decorator of this.#elements(decorators)) this.#addAll(tupleOf(decorator)[1], (one) => one)
   }
 
   /** Adds the data that a partial function, a bound method or a callable object carries. */
@@ -176,8 +200,7 @@ const textOf = (data: Data | undefined): string =>
 
 /** The qualified name of the callable that creates an object. */
 function makerOf(data: Data): string {
-  const [module, name] = fieldsOf(fieldsOf(data, 'call')?.[0], 'global') ?? []
-  return module === undefined ? '' : `${textOf(module)}.${textOf(name)}`
+  return nameOf(fieldsOf(data, 'call')?.[0]) ?? ''
 }
 
 function isCode(data: Data): boolean {

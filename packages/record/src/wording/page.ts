@@ -25,10 +25,12 @@ import type { Group } from '../inventory/group.ts'
 import type { ItemRows } from './item-rows.ts'
 
 /** Raise this with every change to the page or the metadata. The verifier compares only those that have its own wording. */
-export const WORDING = 2
+export const WORDING = 3
 
 export const LICENSE_SCOPE =
   "The record's license covers only its authors' own work. Other people's software in it, such as a runtime, a package or a library within the program, keeps its own license."
+
+const LOADED_VALUES = html`<dd class="soft">The tasks got the values that were loaded in the authors' Python. These override what a module's file defines. A class appears as its heading and its methods, and a function without source text is labelled as bytecode.</dd>`
 
 const MAX_LISTED_FILES = 30
 
@@ -99,7 +101,7 @@ function renderRun(about: SecondAbout, { summary, contents }: Facts): Markup {
 <dt>Purpose</dt><dd>${summary.purpose}</dd>
 ${python !== undefined && renderPython(about, python)}
 ${renderFiles("Authors' code", contents.filesOf('code'))}
-${renderFiles('Variables', contents.filesOf('variables'))}
+${renderFiles('Variables', contents.filesOf('variables'))}${python?.isFunction === true && LOADED_VALUES}
 ${row('Packages sent', lines(sent), sent.length > 0)}
 ${row(contents.isPython ? 'Interpreter' : 'Program', lines(programs), programs.length > 0)}
 ${row('Runtime', runtime, contents.filesOf('runtime').count > 0)}

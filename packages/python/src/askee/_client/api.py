@@ -179,6 +179,7 @@ class RuntimeDescription(TypedDict):
     omittable: NotRequired[OmittablePackages]
     limits: LimitsTable
     build: str
+    bytecode: NotRequired[str]
 
 
 class StoredProgram(TypedDict):

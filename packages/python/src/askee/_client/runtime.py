@@ -33,7 +33,7 @@ from .uploads import read_record, record_path, write_record
 CODE_FOLDER = ".askee"
 SCRIPT = f"{CODE_FOLDER}/main.py"
 _PACKAGE = Path(__file__).parent.parent
-_GUEST_MODULES = [_PACKAGE / "_moved.py", *sorted(_PACKAGE.glob("_guest/**/*.py"))]
+_GUEST_MODULES = sorted(_PACKAGE.glob("_guest/**/*.py"))
 #: What Askee adds to each task of a function.
 GUEST_FILES: Files = {
     SCRIPT: startup.MAIN,
@@ -78,6 +78,8 @@ class Runtime:
     limits: LimitsTable | None = None
     #: Identifies the command's code that prepares uploads.
     build: str | None = None
+    #: The four bytes that identify the version of its bytecode, in hexadecimal; None if they are not known.
+    bytecode: str | None = None
 
     def has(self, module: str) -> bool:
         """Whether a task can import this top-level module."""
@@ -186,6 +188,7 @@ def _load_runtime(path: str | None) -> Runtime:
         omittable=description.get("omittable"),
         limits=description["limits"],
         build=description["build"],
+        bytecode=description.get("bytecode"),
     )
 
 

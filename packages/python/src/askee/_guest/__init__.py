@@ -5,35 +5,9 @@ A task starts in `main`, which runs a `batch` of calls. `wire` defines what it r
 Every edit must declare whether results can change: docs/internals/execution.md, "Generations".
 """
 
-from .rebuild import (
-    call_all,
-    fill_class,
-    fill_dispatcher,
-    fill_function,
-    load_value,
-    make_cached,
-    make_class,
-    make_function,
-    make_module,
-    make_path,
-    make_warning,
-    module_value,
-    patch_classes,
-)
+import sys
 
-#: Pickled calls refer to these functions by the name of this package.
-__all__ = [
-    "call_all",
-    "fill_class",
-    "fill_dispatcher",
-    "fill_function",
-    "load_value",
-    "make_cached",
-    "make_class",
-    "make_function",
-    "make_module",
-    "make_path",
-    "make_warning",
-    "module_value",
-    "patch_classes",
-]
+from . import codec, model
+
+# The results and models that users have pickled with earlier releases name these modules.
+sys.modules.update({"askee._codec": codec, "askee._guest_model": model})

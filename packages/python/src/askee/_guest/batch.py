@@ -19,7 +19,7 @@ import sys
 from collections.abc import Iterator
 from contextlib import redirect_stderr, redirect_stdout
 
-from . import call_process, wire
+from . import call_process, estimators, wire
 from .call_generators import Draws
 from .isolation import Isolation
 from .observation import observer
@@ -27,7 +27,6 @@ from .own_modules import OwnModules
 from .random import OWN_DRAWS, SHARED_DRAWS, Entropy
 from .report import CapturedStream, WarningLog, describe_exception, encode_result
 from .settings import apply_filters, apply_state
-from .settings import problems as setting_problems
 from .stand_ins import hooks
 from .state import copy_call
 
@@ -171,7 +170,7 @@ class Batch:
                 f"each item gets the same values from a global iterator ({type(iterator).__name__}), and "
                 "needs a task of its own. Pass its values as items"
             )
-        yield from setting_problems
+        yield from estimators.problems
         for module in self._seeded_modules:
             if module in self._entropy.used_modules:
                 yield (

@@ -21,7 +21,6 @@ import json
 from collections.abc import Container, Iterable, Mapping
 from types import ModuleType
 
-from .._moved import pickled_as
 from . import codec_stdlib
 from .codec_base import (
     Builder,
@@ -70,7 +69,6 @@ class Malformed(ValueError):
     """Raised for a message that is not valid output of `dumps`."""
 
 
-@pickled_as("askee._codec")
 class Record(tuple):  # type: ignore[type-arg]
     """A named tuple of a class that stayed at the volunteer, such as a result of `scipy.stats`."""
 
@@ -85,7 +83,6 @@ class Record(tuple):  # type: ignore[type-arg]
         return f"Record({fields})"
 
 
-@pickled_as("askee._codec")
 class Bunch(dict):  # type: ignore[type-arg]
     """A dict whose keys are attributes too, such as a result of `scipy.optimize`."""
 
@@ -116,7 +113,6 @@ def dumps(value: object) -> bytes:
     return b"".join((header, text, *encoder.buffers))
 
 
-@pickled_as("askee._codec")
 def loads(message: bytes, classes: Mapping[str, type] | None = None) -> object:
     """
     Decodes a message from `dumps`.

@@ -7,13 +7,17 @@ between versions, so the researcher's defaults are passed explicitly wherever th
 
 from __future__ import annotations
 
-import inspect
-
-from .._moved import pickled_as
-from .settings import problems
+#: Warnings about parameters that did not reach the task. Every call issues them all.
+problems: list[str] = []
 
 
-@pickled_as("askee._remake")
+def complete_config(changed: dict[str, object]) -> dict[str, object]:
+    """Returns the task's configuration of scikit-learn, with the settings that the researcher has changed."""
+    import sklearn
+
+    return {**sklearn._config._global_config, **changed}
+
+
 def remake_estimator(
     kind: type, changed: dict[str, object], defaults: dict[str, object], stated: list[str]
 ) -> object:
@@ -45,6 +49,9 @@ def remake_estimator(
 
 
 def constructor_defaults(kind: type) -> dict[str, object]:
+    # Every task imports this module, but few need `inspect`.
+    import inspect
+
     return {name: parameter.default for name, parameter in inspect.signature(kind).parameters.items()}
 
 

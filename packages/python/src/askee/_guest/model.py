@@ -7,14 +7,12 @@ import pickle
 import sys
 from typing import Any
 
-from .._moved import pickled_as
 
 #: The first byte of data that zlib, gzip, bzip2, xz, LZMA or LZ4 has compressed. Mistaking a plain pickle for
 #: compressed data does no harm, because joblib reads plain pickles too.
 _COMPRESSED = (b"x", b"\x1f", b"B", b"\xfd", b"]", b"\x04")
 
 
-@pickled_as("askee._guest_model")
 class Model:
     """
     A fitted model that a function can return: `return askee.Model(forest.fit(X, y))`.
@@ -75,6 +73,5 @@ class Model:
         return value
 
 
-@pickled_as("askee._guest_model")
 def _call(model: Model, method: str, args: tuple[object, ...], kwargs: dict[str, object]) -> object:
     return getattr(model.load(), method)(*args, **kwargs)

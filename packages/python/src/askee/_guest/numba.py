@@ -10,14 +10,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from .._moved import pickled_as
 from .rebuild import make_module
 
 #: An object of Numba or of its stand-in. Numba has no type annotations.
 NumbaObject = Any
 
 
-@pickled_as("askee._guest_numba")
 def parse_type(text: str) -> NumbaObject:
     """Returns the type or signature that a text such as `float64(int64)` describes."""
     type_names = dict(vars(make_module("numba.core.types", submodules=[])))
@@ -25,13 +23,11 @@ def parse_type(text: str) -> NumbaObject:
     return eval(text, type_names)
 
 
-@pickled_as("askee._guest_numba")
 def make_dispatcher(function: Callable[..., object], options: dict[str, object]) -> NumbaObject:
     """Applies `numba.jit`, whose result Numba calls a *dispatcher*."""
     return make_module("numba", submodules=[]).jit(**options)(function)
 
 
-@pickled_as("askee._guest_numba")
 def declare(dispatcher: NumbaObject, signatures: list[str]) -> None:
     """
     Restricts a dispatcher to these signatures, as `@numba.jit("int64(int64)")` does.
@@ -44,7 +40,6 @@ def declare(dispatcher: NumbaObject, signatures: list[str]) -> None:
     dispatcher.disable_compile()
 
 
-@pickled_as("askee._guest_numba")
 def make_ufunc(function: Callable[..., object], signatures: list[str], layout: str | None) -> NumbaObject:
     """Applies `numba.vectorize`, or `numba.guvectorize` if there is a layout such as `(n),()->(n)`."""
     numba = make_module("numba", submodules=[])
@@ -55,14 +50,12 @@ def make_ufunc(function: Callable[..., object], signatures: list[str], layout: s
     return decorator(function)
 
 
-@pickled_as("askee._guest_numba")
 def make_list(item_type: str | None) -> NumbaObject:
     """Creates an empty typed list. Without a type, its first item decides."""
     typed_list = make_module("numba.typed", submodules=[]).List
     return typed_list() if item_type is None else typed_list.empty_list(parse_type(item_type))
 
 
-@pickled_as("askee._guest_numba")
 def make_dict(key_and_value_types: list[str]) -> NumbaObject:
     """Creates an empty typed dict. Without types, its first item decides."""
     typed_dict = make_module("numba.typed", submodules=[]).Dict

@@ -9,17 +9,22 @@ then, and an import hook of `isolation` for later ones.
 
 from __future__ import annotations
 
+import abc
 import contextlib
+import enum
 import functools
 import sys
 from collections.abc import Container
 from types import ModuleType
+from typing import Any
 
 from . import codec, rebuild
 from .wire import Assignment, Namespace, Setup
 
 #: The value of an assignment that stands for `del config.N`. A built-in keeps its identity in a pickle.
 DELETED = delattr
+#: The last step of an assignment whose value lists the registered subclasses of an abstract class.
+REGISTERED = "<registered>"
 
 
 class OwnModules:
@@ -30,7 +35,7 @@ class OwnModules:
         self._top_names: list[str] = []
         #: The keys of the classes whose instances may be returned to the client.
         self._class_keys: Container[str] = ()
-        #: What the script has assigned to each module, as in `config.N = 7`, by the module's name.
+        #: The loaded values of each module, by the module's name.
         self._assignments: dict[str, list[Assignment]] = {}
         self._imported: list[ModuleType] = []
 
@@ -58,11 +63,7 @@ class OwnModules:
             *owner_path, name = assignment.path
             # The owner may be read-only, or exist only on the researcher's platform.
             with contextlib.suppress(AttributeError):
-                owner = functools.reduce(getattr, owner_path, module)
-                if assignment.value is DELETED:
-                    delattr(owner, name)
-                else:
-                    _assign(owner, name, assignment.value)
+                _assign(functools.reduce(_follow, owner_path, module), str(name), assignment.value)
 
     def is_outermost_import(self, module: ModuleType) -> bool:
         """False while another own module is being imported, as for `b` when the own `a` runs `import b`."""
@@ -74,17 +75,28 @@ class OwnModules:
 
     def scopes(self) -> list[Namespace]:
         """Returns the globals of all of the researcher's code, whether it was rebuilt or imported."""
-        return [*rebuild.scopes.values(), *map(vars, self._imported)]
+        imported = {id(vars(module)): vars(module) for module in self._imported}
+        return list({**rebuild.scopes, **imported}.values())
 
 
-def _assign(owner: object, name: str, value: object) -> None:
-    try:
-        setattr(owner, name, value)
-    except Exception:
-        if isinstance(owner, type):
-            raise
-        # A frozen object refuses any assignment, even of the value that it already has.
-        object.__setattr__(owner, name, value)
+def _follow(owner: Any, step: str | int) -> Any:
+    if isinstance(step, int):
+        return owner[step]
+    # A path leads through a descriptor, such as a `staticmethod`, and not through what that returns.
+    if isinstance(owner, type) and not isinstance(owner, enum.EnumType) and step in vars(owner):
+        return vars(owner)[step]
+    return getattr(owner, step)
+
+
+def _assign(owner: Any, name: str, value: Any) -> None:
+    if value is DELETED:
+        delattr(owner, name)
+    elif name == REGISTERED:
+        for subclass in value:
+            abc.ABCMeta.register(owner, subclass)
+    else:
+        # The value is already the outcome of any `__setattr__` of the researcher's, which may also refuse it.
+        (type if isinstance(owner, type) else object).__setattr__(owner, name, value)
 
 
 def _is_being_imported(module: ModuleType) -> bool:

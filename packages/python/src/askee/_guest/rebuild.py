@@ -1,9 +1,9 @@
 """
-Rebuilds the functions, classes and other objects that `_shipping.pickler` took apart.
+Rebuilds the functions and other objects that `_shipping.pickler` took apart.
 
-Unpickling a call runs the functions here that are marked `pickled_as`. A function or class is rebuilt in two
-steps, `make_*` and `fill_*`, because the values that it uses may refer back to it. Their arguments arrive as
-plain tuples, whose fields the classes of `wire` name.
+Unpickling a call runs the public functions here. A function is rebuilt in two steps, `make_function` and
+`fill_function`, because the values that it uses may refer back to it. Their arguments arrive as plain tuples,
+whose fields the classes of `wire` name.
 
 Rebuilding also fills `sources`, for tracebacks, and `scopes` and `definitions`, from which a batch finds the
 objects to restore between calls.
@@ -15,23 +15,14 @@ import ast
 import contextlib
 import functools
 import importlib
-import sys
-from collections.abc import Callable, Iterator
-from types import CellType, CodeType, FunctionType, ModuleType
+import importlib.util
+import marshal
+from collections.abc import Callable, Collection
+from types import CellType, CodeType, FunctionType, MappingProxyType, ModuleType
 from typing import TYPE_CHECKING, Any, cast
 
-from .._moved import pickled_as
 from . import codec
-from .wire import (
-    Call,
-    ClassArguments,
-    ClassState,
-    Fields,
-    FunctionArguments,
-    FunctionState,
-    Location,
-    Namespace,
-)
+from .wire import Call, CompileOptions, Fields, FunctionArguments, FunctionState, Location, Namespace
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -45,22 +36,52 @@ definitions: list[object] = []
 
 #: The name of the function within which a sent function is compiled.
 _WRAPPER = "_"
-#: The entry among a class statement's globals with the variables that its annotations name as strings.
-ANNOTATION_NAMES = "<annotations>"
 
 
-@pickled_as("askee._guest")
 def make_function(*fields: Any) -> FunctionType:
-    """Compiles a `def` or a lambda without evaluating its decorators and default arguments."""
+    """Creates a function from its text or its bytecode, without evaluating decorators and defaults."""
     arguments = FunctionArguments(*fields)
     location = Location(*arguments.location)
-    code = compile_function(_parse(location), location.filename, arguments.owner, arguments.free_variables)
+    if isinstance(arguments.recipe, bytes):
+        code = unpack_code(arguments.recipe)
+    else:
+        code = compile_function(location, CompileOptions(*arguments.recipe), arguments.cells)
+        sources.setdefault(location.filename, {}).update(enumerate(location.text.split("\n"), location.line))
     arguments.scope.setdefault("__builtins__", __builtins__)
-    empty_cells = tuple(CellType() for _ in code.co_freevars)
-    return FunctionType(code, arguments.scope, closure=empty_cells)
+    closure = tuple(arguments.cells[name] for name in code.co_freevars)
+    return FunctionType(code, arguments.scope, closure=closure)
 
 
-@pickled_as("askee._guest")
+def unpack_code(packed: bytes) -> CodeType:
+    if not packed.startswith(importlib.util.MAGIC_NUMBER):
+        raise RuntimeError(
+            "a function has no source text, and this runtime cannot run the bytecode of your Python. "
+            "Define the function in a file"
+        )
+    return cast(CodeType, _from_lists(marshal.loads(packed.removeprefix(importlib.util.MAGIC_NUMBER))))
+
+
+def _from_lists(constant: Any) -> Any:
+    match constant:
+        case tuple():
+            return tuple(map(_from_lists, constant))
+        case ["set", *elements]:
+            return frozenset(map(_from_lists, elements))
+        case ["slice", *bounds]:
+            return slice(*bounds)
+        case ["code", *fields]:
+            return CodeType(*map(_from_lists, fields))
+    return constant
+
+
+def make_cell() -> CellType:
+    return CellType()
+
+
+def make_proxy(content: Namespace) -> MappingProxyType[str, Any]:
+    return MappingProxyType(content)
+
+
 def fill_function(function: FunctionType, fields: Fields) -> None:
     """Registers a function from `make_function`, and sets its globals, its closure and its attributes."""
     state = FunctionState(*fields)
@@ -74,9 +95,7 @@ def fill_function(function: FunctionType, fields: Fields) -> None:
         setattr(function, name, value)
 
 
-def compile_function(
-    statement: ast.stmt, filename: str, owner: str | None, free_variables: list[str], flags: int = 0
-) -> CodeType:
+def compile_function(location: Location, options: CompileOptions, free_variables: Collection[str]) -> CodeType:
     """
     Compiles a function inside a wrapper that never runs, and picks its code from the wrapper's constants.
 
@@ -86,11 +105,8 @@ def compile_function(
             global Owner
             class Owner:
                 def function(): ...
-
-    :param statement: a `def`, or a lambda as an expression statement
-    :param owner: the name of the class in which the function was defined, if any
-    :param flags: the compiler's flags for imports from `__future__`
     """
+    statement, owner = _parse(location), options.owner
     name = getattr(statement, "name", "<lambda>")
     declaration = _global_declaration(owner or name, free_variables)
     owner_class = f"class {owner}: pass" if owner else ""
@@ -102,13 +118,13 @@ def compile_function(
     else:
         wrapper.body.append(statement)
 
-    code = _nested_code(compile_tree(tree, filename, flags), _WRAPPER)
+    code = _nested_code(compile(tree, location.filename, "exec", options.flags, dont_inherit=True), _WRAPPER)
     if owner:
         code = _nested_code(code, owner)
     return _nested_code(code, name)
 
 
-def _global_declaration(defined_name: str, free_variables: list[str]) -> str:
+def _global_declaration(defined_name: str, free_variables: Collection[str]) -> str:
     """
     Returns the wrapper's first statement, given the name of the function or class that the wrapper defines.
 
@@ -134,87 +150,9 @@ def _nested_code(parent: CodeType, name: str) -> CodeType:
     return [child for child in children if child.co_name == name][-1]
 
 
-@pickled_as("askee._guest")
-def make_class(*fields: Any) -> object:
-    """Creates a class by running its `class` statement."""
-    arguments = ClassArguments.from_fields(fields)
-    location = Location(*arguments.location)
-    statement = cast(ast.ClassDef, _parse(location))
-    scope = arguments.scope
-    # Running `class Cell(Base)` overwrites `Cell` and `Base` in the scope, which other rebuilt code shares.
-    # If the script has defined `Cell` twice, that code may need the other `Cell`, so old values are put back.
-    overwritten_names = (statement.name, *arguments.used_globals)
-    old_values = {name: scope[name] for name in overwritten_names if name in scope}
-    scope.update(arguments.used_globals)
-    code = compile_tree(ast.Module([statement], []), location.filename, arguments.flags)
-    with _in_main_module(scope.pop(ANNOTATION_NAMES, {})):
-        exec(code, scope)  # noqa: S102
-    kind = scope[statement.name]
-    scope.update(old_values)
-    return kind
-
-
-@contextlib.contextmanager
-def _in_main_module(variables: Namespace) -> Iterator[None]:
-    """`dataclasses` looks up an annotation such as `"ClassVar[int]"` in the module, not in the globals."""
-    main = vars(sys.modules["__main__"])
-    old_values = {name: main[name] for name in variables if name in main}
-    main.update(variables)
-    try:
-        yield
-    finally:
-        for name in variables:
-            del main[name]
-        main.update(old_values)
-
-
-@pickled_as("askee._guest")
-def fill_class(kind: type, fields: Fields) -> None:
-    """Registers a new class, and gives it its members from the client and the globals that they read."""
-    state = ClassState(*fields)
-    state.scope.update(state.used_globals)
-    for path in state.deleted:
-        owner, name = _locate_member(kind, path)
-        if name in vars(owner):
-            delattr(owner, name)
-    for path, value in state.members.items():
-        setattr(*_locate_member(kind, path), value)
-    for name, defaults in state.defaults.items():
-        method = vars(kind).get(name)
-        if defaults and isinstance(method, FunctionType):
-            _replace_defaults(method, defaults)
-    codec.CLASS_KEYS[kind] = state.key
-    for key, nested in codec.with_nested_classes({state.key: kind}).items():
-        codec.CLASS_KEYS.setdefault(nested, key)
-    scopes[id(state.scope)] = state.scope
-    definitions.append(kind)
-
-
-def _locate_member(kind: type, path: str) -> tuple[object, str]:
-    """Returns `kind.Inner` and `"scale"` for the path `Inner.scale`."""
-    *owners, name = path.split(".")
-    # `setattr` accepts any name, so a member of the class itself may have a dot in its name.
-    if not owners or not hasattr(kind, owners[0]):
-        return kind, path
-    return functools.reduce(getattr, owners, kind), name
-
-
-def _replace_defaults(function: FunctionType, defaults: Namespace) -> None:
-    """Replaces the default arguments that `defaults` names, and keeps the others."""
-    code = function.__code__
-    positional = function.__defaults__ or ()
-    # In `def f(a, b=1, c=2)`, the defaults `(1, 2)` belong to the last two positional parameters.
-    first_with_default = code.co_argcount - len(positional)
-    names = code.co_varnames[first_with_default : code.co_argcount]
-    function.__defaults__ = tuple(defaults.get(name, old) for name, old in zip(names, positional))
-    keyword_only = function.__kwdefaults__ or {}
-    function.__kwdefaults__ = {name: defaults.get(name, old) for name, old in keyword_only.items()}
-
-
 def _parse(location: Location) -> ast.stmt:
-    """Parses a statement or a lambda at its original line and column, and adds its text to `sources`."""
+    """Parses a statement or a lambda at its original line and column."""
     lines = location.text.split("\n")
-    sources.setdefault(location.filename, {}).update(enumerate(lines, location.line))
     tree = ast.parse(_parsable_text(location, lines), location.filename)
     # Moves the definition from line 2 to its line in the researcher's file.
     ast.increment_lineno(tree, location.line - 2)
@@ -249,25 +187,6 @@ def _cut_to_span(lines: list[str], span: tuple[int, int]) -> list[str]:
     return cut
 
 
-def compile_tree(tree: ast.Module, filename: str, flags: int = 0) -> CodeType:
-    """Compiles a syntax tree, even one that is nested more deeply than the recursion limit."""
-
-    def attempt() -> CodeType:
-        code: CodeType = compile(tree, filename, "exec", flags, dont_inherit=True)
-        return code
-
-    with contextlib.suppress(RecursionError):
-        return attempt()
-    # Before Python 3.12, a tree can exceed the limit although its text does not.
-    limit = sys.getrecursionlimit()
-    sys.setrecursionlimit(4 * limit)
-    try:
-        return attempt()
-    finally:
-        sys.setrecursionlimit(limit)
-
-
-@pickled_as("askee._guest")
 def patch_classes(_subclass: type, patches: list[tuple[type, Namespace]]) -> None:
     """
     Sets the members that the researcher's script has assigned to an imported class or to its bases.
@@ -279,7 +198,6 @@ def patch_classes(_subclass: type, patches: list[tuple[type, Namespace]]) -> Non
             setattr(kind, name, value)
 
 
-@pickled_as("askee._guest")
 def make_module(name: str, submodules: list[str]) -> ModuleType:
     """Imports a module, and those of `submodules` that exist here."""
     for submodule in submodules:
@@ -288,7 +206,6 @@ def make_module(name: str, submodules: list[str]) -> ModuleType:
     return importlib.import_module(name)
 
 
-@pickled_as("askee._guest")
 def module_value(module: str, qualified_name: str) -> object:
     """Imports a module, and returns its value of a name such as `Outer.Inner`."""
     value: object = make_module(module, [])
@@ -297,12 +214,10 @@ def module_value(module: str, qualified_name: str) -> object:
     return value
 
 
-@pickled_as("askee._guest")
 def make_cached(function: Callable[..., object], options: Namespace) -> Callable[..., object]:
     return functools.lru_cache(**options)(function)
 
 
-@pickled_as("askee._guest")
 def fill_dispatcher(
     dispatcher: functools._SingleDispatchCallable[object], registry: dict[type, Callable[..., object]]
 ) -> None:
@@ -311,7 +226,6 @@ def fill_dispatcher(
         dispatcher.register(kind, function)
 
 
-@pickled_as("askee._guest")
 def make_path(text: str, _digest: str = "") -> Path:
     """
     Creates a path of this platform.
@@ -325,20 +239,17 @@ def make_path(text: str, _digest: str = "") -> Path:
     return pathlib.Path(text)
 
 
-@pickled_as("askee._guest")
 def make_warning(name: str) -> type:
     """Creates a placeholder for a category of warnings whose package a task lacks."""
     return type(name, (Warning,), {})
 
 
-@pickled_as("askee._guest")
 def load_value(path: str) -> object:
     """Reads a large value that was sent as a file."""
     with open(path, "rb") as file:
         return codec.loads(file.read())
 
 
-@pickled_as("askee._guest")
 def call_all(calls: list[Call]) -> list[object]:
     """Runs one of joblib's batches as a single call."""
     return [function(*args, **kwargs) for function, args, kwargs in calls]

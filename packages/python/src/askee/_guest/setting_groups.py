@@ -3,8 +3,8 @@ Lists the settings of the interpreter and of its libraries that a task gets, and
 
 A `Group` here is a set of related settings, such as NumPy's print options, and not a group of calls. In the
 client, `settings.read_changes` collects the values that differ from a group's defaults. In the sandbox,
-`settings.apply_state` writes those values. If `write` raises, the researcher gets a warning, and the task
-runs without that setting. To support a further library, add to `GROUPS`.
+`settings.apply_state` writes those values. If `write` raises, the task fails and names the setting.
+To support a further library, add to `GROUPS`.
 """
 
 from __future__ import annotations
@@ -19,20 +19,6 @@ from typing import Any
 SettingValue = Any
 #: The values of a group's settings, by their keys.
 Values = Mapping[str, SettingValue]
-
-#: The module of each optional engine that a setting of pandas or scikit-learn can name.
-_ENGINE_MODULES = {
-    "calamine": "python_calamine",
-    "fastparquet": "fastparquet",
-    "odf": "odf",
-    "openpyxl": "openpyxl",
-    "polars": "polars",
-    "pyarrow": "pyarrow",
-    "pyxlsb": "pyxlsb",
-    "sqlalchemy": "sqlalchemy",
-    "xlrd": "xlrd",
-    "xlsxwriter": "xlsxwriter",
-}
 
 
 class Group(abc.ABC):
@@ -196,8 +182,6 @@ class _PandasOptions(Group):
     """Reads two private tables of pandas, whose public functions give an option's default only as text."""
 
     _CONFIG_MODULE = "pandas._config.config"
-    #: The prefixes of the options that name an engine, which pandas imports only when it needs it.
-    _ENGINE_OPTIONS = ("io.excel.", "io.parquet.engine", "io.sql.engine", "mode.string_storage")
 
     def read(self, pd: ModuleType) -> Values:
         return dict(_flattened(sys.modules[self._CONFIG_MODULE]._global_config))
@@ -207,23 +191,7 @@ class _PandasOptions(Group):
         return {key: option.defval for key, option in options.items()}
 
     def write(self, pd: ModuleType, key: str, value: SettingValue) -> None:
-        if key.startswith(self._ENGINE_OPTIONS):
-            _require_engine(value)
         pd.set_option(key, value)
-
-
-def _require_engine(engine: str) -> None:
-    """
-    Raises if the task lacks the module of an engine, so that the setting is skipped with a warning.
-
-    For example, pandas would accept `io.parquet.engine = "pyarrow"` without PyArrow, and fail only in
-    `read_parquet`. A value that is not in `_ENGINE_MODULES`, such as "auto", is not checked.
-    """
-    from importlib.util import find_spec
-
-    module = _ENGINE_MODULES.get(engine)
-    if module is not None and find_spec(module) is None:
-        raise ModuleNotFoundError(f"a task has no module {module}, and uses the default instead")
 
 
 def _flattened(options: Values, prefix: str = "") -> Iterator[tuple[str, SettingValue]]:
@@ -244,8 +212,6 @@ class _SklearnConfig(Group):
         return dict(sklearn._config._global_config)
 
     def write(self, sklearn: ModuleType, key: str, value: SettingValue) -> None:
-        if key == "transform_output":
-            _require_engine(value)
         sklearn.set_config(**{key: value})
 
 
@@ -262,11 +228,6 @@ class _MatplotlibParams(Group):
         return {key: value for key, value in dict.items(mpl.rcParamsDefault) if key not in self._NOT_SENT}
 
     def write(self, mpl: ModuleType, key: str, value: SettingValue) -> None:
-        # A colormap such as "rocket" exists only once seaborn is imported, which the task may never do.
-        # Matplotlib would accept the unknown name here, and fail only when drawing.
-        names_colormap = key == "image.cmap" and isinstance(value, str)
-        if names_colormap and value not in mpl.colormaps:
-            raise ValueError("Matplotlib has no such colormap")
         mpl.rcParams[key] = value
 
 

@@ -34,9 +34,6 @@ Changes = dict[str, dict[str, object]]
 #: option of pandas. The import does not run again, so resetting pandas would lose the option for later calls.
 PRECISION = ("decimal", "decimal's traps", "mpmath")
 
-#: Warnings about the state that a task has received, such as a failed setting. Every call issues them all.
-problems: list[str] = []
-
 
 class ItemStep(NamedTuple):
     """The step `[key]` of a path."""
@@ -116,25 +113,27 @@ def is_equal(value: object, other: object) -> bool:
 
 
 def apply_state(changes: Changes, variables: Iterable[PlainVariable]) -> None:
-    """Applies settings and variables. Each one that fails adds a warning to `problems`."""
+    """Applies settings and variables. If one fails, so does the task, whose results could be wrong."""
     for name, changed in changes.items():
         for key, value in changed.items():
-            with _reporting_failure(f"{key}={value!r} ({name})"):
+            with _naming_failure(f"{key}={value!r} ({name})"):
                 group = GROUPS[name]
                 group.write(importlib.import_module(group.module), key, value)
     for variable in map(_variable_from_plain, variables):
-        with _reporting_failure(format_path(variable.module, variable.steps)):
+        with _naming_failure(format_path(variable.module, variable.steps)):
             _set_variable(variable)
 
 
 @contextlib.contextmanager
-def _reporting_failure(setting: str) -> Iterator[None]:
-    """Turns an exception into a warning in `problems`, which names the setting."""
+def _naming_failure(setting: str) -> Iterator[None]:
     try:
         yield
     except Exception as error:
         reason = f"{type(error).__name__}: {error}"
-        problems.append(f"your setting {setting} does not apply in a task, so results may differ: {reason}")
+        raise RuntimeError(
+            f"your setting {setting} cannot be applied in a task: {reason}. Restore its default while you "
+            "send the job, or install the version that `askee runtime` shows"
+        ) from None
 
 
 def _variable_from_plain(plain: PlainVariable) -> Variable:

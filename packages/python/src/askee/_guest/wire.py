@@ -16,6 +16,7 @@ from __future__ import annotations
 import io
 import pickle
 from collections.abc import Callable, Iterable
+from types import CellType
 from typing import Any, NamedTuple, TypedDict
 
 from . import codec
@@ -71,11 +72,11 @@ class Work(NamedTuple):
 
 
 class Assignment(NamedTuple):
-    """A value in a module of the researcher that an import would not reproduce, as after `config.N = 7`."""
+    """A loaded value in a module of the researcher, which replaces that of the task's import."""
 
     module: str
-    #: The attributes that lead from the module to the value.
-    path: tuple[str, ...]
+    #: The attributes that lead from the module to the value. A number is an index.
+    path: tuple[str | int, ...]
     value: object
 
 
@@ -133,15 +134,24 @@ class Location(NamedTuple):
     span: tuple[int, int] | None = None
 
 
+class CompileOptions(NamedTuple):
+    """What the code around a definition contributes to its bytecode."""
+
+    #: The name of the enclosing class, for mangling private names.
+    owner: str | None
+    #: The compiler's flags for imports from `__future__`.
+    flags: int
+
+
 class FunctionArguments(NamedTuple):
     """What `rebuild.make_function` needs to create an empty function."""
 
-    #: The fields of a `Location`.
+    #: The fields of a `Location`. With bytecode, its text is only a label for a record.
     location: Fields
-    #: The name of the enclosing class, for mangling private names.
-    owner: str | None
-    #: The names of the variables that the function takes from enclosing functions.
-    free_variables: list[str]
+    #: The fields of `CompileOptions`, or else the bytecode after the four bytes of its version.
+    recipe: Fields | bytes
+    #: The cells of its free variables, which it shares with other closures. They are still empty.
+    cells: dict[str, CellType]
     #: The function's globals, which it shares with the other definitions of its module.
     scope: Namespace
 
@@ -155,41 +165,38 @@ class FunctionState(NamedTuple):
     attributes: Namespace
 
 
+#: A member of an enum: its name, its value, and the arguments for the `__new__` of a base such as `str`.
+Choice = tuple[str, object, tuple[object, ...]]
+
+
 class ClassArguments(NamedTuple):
-    """What `rebuild.make_class` needs to run a `class` statement."""
+    """What `rebuild_classes.make_class` needs to create an empty class."""
 
-    #: The fields of a `Location` without the span. They travel in line with the other arguments.
-    location: Fields
-    #: The globals in which the statement runs.
-    scope: Namespace
-    #: The globals that the statement itself reads.
-    used_globals: Namespace
-    #: The compiler's flags for imports from `__future__`.
-    flags: int
-
-    def to_fields(self) -> Fields:
-        return (*self.location, self.scope, self.used_globals, self.flags)
-
-    @staticmethod
-    def from_fields(fields: Fields) -> ClassArguments:
-        *location, scope, used_globals, flags = fields
-        return ClassArguments(tuple(location), scope, used_globals, flags)
+    #: The fields of a `Location`, whose text only a record shows.
+    heading: Fields
+    #: An empty list that receives the class. Pickle asks twice for a class to which one of its bases refers.
+    made: list[type]
+    metaclass: type
+    #: The metaclass, or else its nearest base, that is not the researcher's.
+    builder: Any
+    name: str
+    bases: tuple[type, ...]
+    #: The researcher's classes among its ancestors.
+    own_ancestors: list[type]
+    body: Namespace
+    choices: list[Choice]
 
 
 class ClassState(NamedTuple):
-    """What `rebuild.fill_class` adds. These values may refer to the class itself."""
+    """What `rebuild_classes.fill_class` adds. These values may refer to the class itself."""
 
-    scope: Namespace
-    #: The globals that the methods read.
-    used_globals: Namespace
+    #: The values of calls that unpickling has made for their effect, before it reached `members`.
+    preparations: list[Any]
     #: The name under which instances come back.
     key: str
-    #: The attributes and methods that the statement may not reproduce.
     members: Namespace
-    #: The default arguments of each method, by parameter.
-    defaults: dict[str, Namespace]
-    #: The members that the statement defines and the class no longer has.
-    deleted: list[str]
+    #: The text and the variables of each decorator from a library.
+    decorators: list[tuple[str, Namespace]]
 
 
 # The output of a task

@@ -10,10 +10,11 @@ from typing import Any
 
 from .._errors import AskeeError
 from .._guest.codec import is_a
-from .._guest.estimators import constructor_defaults, remake_estimator
+from .._guest.estimators import complete_config, constructor_defaults, remake_estimator
+from .._guest.settings import is_equal
 from .._limits import warn_without_raising
 from .modules import Modules
-from .reduction import Reduction, reduce_to
+from .reduction import Computed, Reduction, reduce_to
 
 #: An estimator of scikit-learn, which has no type annotations.
 _Estimator = Any
@@ -32,6 +33,8 @@ def reduce_sklearn(value: object, modules: Modules, stated: frozenset[str]) -> R
     own_version = sys.modules["sklearn"].__version__
     task_version = modules.version_of("scikit_learn")
     _refuse_64_bit_tree(value)
+    if type(value).__name__ == "_FuncWrapper" and hasattr(value, "config"):
+        return _reduce_delayed_call(value)
     if task_version is None:
         # There is no version to adapt the object to.
         return None
@@ -48,6 +51,18 @@ def reduce_sklearn(value: object, modules: Modules, stated: frozenset[str]) -> R
     if not is_a(value, "sklearn.base", "BaseEstimator") or _is_fitted(value):
         return None
     return _reduce_to_parameters(value, stated)
+
+
+def _reduce_delayed_call(wrapper: Any) -> Reduction:
+    """
+    Pickles the wrapper in which scikit-learn passes its configuration to a worker.
+
+    Only the changed settings are sent, because another version rejects those that it lacks.
+    """
+    defaults = sys.modules["sklearn"]._config._global_config
+    changed = {key: value for key, value in wrapper.config.items() if not is_equal(value, defaults.get(key))}
+    state = {**vars(wrapper), "config": Computed(complete_config, changed)}
+    return reduce_to(object.__new__, (type(wrapper),), state=state)
 
 
 def _refuse_64_bit_tree(value: object) -> None:

@@ -12,23 +12,28 @@ with these steps:
 import ast
 import dis
 import functools
+import itertools
 import os
 import re
 import sys
 import types
 from collections.abc import Iterator
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal, NamedTuple
 
 from .._guest.settings import ItemStep, Step, Variable, follow
 from .bytecode import codes_in
-from .changed_names import MUTATORS, ChangedNames
 from .packages.installed import is_in_standard_library, is_installed
 from .private_values import words_in
+from .syntax import called_name
 
-#: What code does with an object: it replaces it, changes it in place, calls it, or deletes it.
-Action = Literal["assign", "mutate", "call", "delete"]
+#: What code does with an object: it replaces it, changes it in place, calls it, deletes it, or reassigns any
+#: of its attributes with `setattr`.
+Action = Literal["assign", "mutate", "call", "delete", "reassign"]
 
+#: The methods that change a container in place.
+MUTATORS = {"add", "append", "clear", "discard", "extend", "insert", "pop", "remove", "setdefault", "update"}
 #: The containers whose changes in place can be sent.
 MUTABLE_CONTAINERS = (dict, list, set)
 
@@ -65,7 +70,8 @@ class Site(NamedTuple):
     is_in_function: bool
 
 
-class Script(NamedTuple):
+@dataclass(frozen=True)
+class Script:
     """What the source text of the researcher's script, notebook and modules contains."""
 
     #: The sites of each of the researcher's modules, by its name.
@@ -74,7 +80,39 @@ class Script(NamedTuple):
     words: frozenset[str]
     #: All words of its text, in lower case. They help to judge whether a variable's value may be private.
     written: frozenset[str]
-    changed_names: ChangedNames
+
+    @functools.cached_property
+    def changed(self) -> dict[str, list[str]]:
+        """Each target such as `config.TABLE` that is assigned or changed, with the modules that surely do."""
+        origins: dict[str, list[str]] = {}
+        for origin, sites in self.sites.items():
+            for site in sites:
+                if site.action in ("assign", "mutate"):
+                    # A function may never have run.
+                    origins.setdefault(_dotted(site.target), []).extend([] if site.is_in_function else [origin])
+        return origins
+
+    @functools.cached_property
+    def assigned(self) -> list[str]:
+        return self._targets_of("assign")
+
+    @functools.cached_property
+    def deleted(self) -> list[str]:
+        return self._targets_of("delete")
+
+    @functools.cached_property
+    def reassigned_owners(self) -> list[str]:
+        return self._targets_of("reassign")
+
+    def _targets_of(self, action: Action) -> list[str]:
+        sites = (site for sites in self.sites.values() for site in sites if site.action == action)
+        return sorted({_dotted(site.target) for site in sites})
+
+
+def _dotted(reference: Reference) -> str:
+    """Returns `config.TABLE` for `config.TABLE["a"].size`."""
+    attributes = itertools.takewhile(lambda step: isinstance(step, str), reference.steps)
+    return ".".join(map(str, (reference.root, *attributes)))
 
 
 class _Scan(NamedTuple):
@@ -87,7 +125,6 @@ class _Scan(NamedTuple):
     words: frozenset[str]
     #: All words of its text, in lower case.
     written: frozenset[str]
-    changed_names: ChangedNames
 
 
 def scan_script() -> Script:
@@ -95,14 +132,12 @@ def scan_script() -> Script:
     sites: dict[str, list[Site]] = {}
     words: set[str] = set()
     written: set[str] = set()
-    changed = ChangedNames()
     for name, scans in _scan_own_modules():
         sites[name] = _sites_in_imports(scans)
         for scan in scans:
             words.update(scan.words)
             written.update(scan.written)
-            changed.update(scan.changed_names)
-    return Script(sites, frozenset(words), frozenset(written), changed)
+    return Script(sites, frozenset(words), frozenset(written))
 
 
 def _sites_in_imports(scans: list[_Scan]) -> list[Site]:
@@ -180,10 +215,8 @@ def _scan(source: str | bytes) -> _Scan:
     imports: dict[str, Reference] = {}
     sites: list[Site] = []
     words: set[str] = set()
-    changed_names = ChangedNames()
     for node, function in _walk(source):
         is_in_function = function is not None
-        changed_names.record(node, function)
         if isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Del):
             deletion = _change_to(node, "delete")
             sites += [Site(*deletion, is_in_function)] if deletion else []
@@ -197,7 +230,7 @@ def _scan(source: str | bytes) -> _Scan:
                 words.add(node.value.rpartition("__")[2])
         elif change := _change_made_by(node):
             sites.append(Site(change.action, change.target, is_in_function))
-    return _Scan(imports, sites, frozenset(words), words_in(source), changed_names)
+    return _Scan(imports, sites, frozenset(words), words_in(source))
 
 
 def _walk(source: str | bytes) -> Iterator[tuple[ast.AST, str | None]]:
@@ -244,11 +277,12 @@ def _change_made_by(node: ast.AST) -> Change | None:
     if not isinstance(node, ast.Call):
         return None
     function = node.func
-    if isinstance(function, ast.Name) and function.id == "setattr" and len(node.args) == 3:
+    # `object` is that of `mock.patch.object(owner, name, value)`.
+    if called_name(node) in ("setattr", "object") and len(node.args) == 3:
         owner, name, _value = node.args
         if isinstance(name, ast.Constant) and isinstance(name.value, str):
             return _change_to(ast.Attribute(owner, name.value), "assign")
-        return None
+        return _change_to(owner, "reassign")
     if isinstance(function, ast.Attribute) and function.attr in MUTATORS:
         return _change_to(function.value, "mutate")
     return _change_to(function, "call")

@@ -25,11 +25,12 @@ from types import ModuleType
 from typing import Any, NamedTuple, Protocol
 
 from .._errors import AskeeError
+from .._guest.codec import classes_of
 from .._limits import Limits, warn_without_raising
 from .clock import reads_clock
 from .code_advice import advise_on_methods, advise_on_pitfalls, advise_on_time
-from .edited_modules import describe_rewritten_packages, refuse_edited
 from .fallbacks import find_fallbacks
+from .load_record import describe_rewritten_packages, may_be_edited, refuse_edited_functions
 from .local_packages import (
     COMPILED_SUFFIXES,
     has_extensions,
@@ -42,7 +43,7 @@ from .local_packages import (
 from .packages.imports import imports_of
 from .packages.installed import is_installed, is_module, top_of, top_of_path
 from .packages.selection import Packages, Unavailable
-from .sentinels import Sentinel, find_sentinels
+from .session import MAIN_MODULES
 from .syntax import list_imports, list_literal_arguments
 
 #: Every task has these modules.
@@ -69,6 +70,10 @@ class RuntimeContents(Protocol):
     def limits(self) -> Mapping[str, Any] | None:
         """What it cannot do, and advice about that: the table that `Limits` applies."""
 
+    @property
+    def bytecode(self) -> str | None:
+        """The four bytes that identify the version of its bytecode, in hexadecimal. None if not known."""
+
     def has(self, module: str) -> bool:
         """Whether it has this top-level module."""
 
@@ -79,6 +84,8 @@ class RuntimeContents(Protocol):
 class LoadedModule(NamedTuple):
     module: ModuleType
     source: bytes
+    #: Whether `source` may define something else than what is loaded.
+    may_be_edited: bool
 
 
 class Modules:
@@ -96,10 +103,10 @@ class Modules:
         self.files: dict[str, bytes | Path] = {}
         #: The top-level names of the researcher's own modules.
         self.own: list[str] = []
-        #: The researcher's own modules and submodules that the session has loaded.
-        self.loaded: list[LoadedModule] = []
-        #: The sentinels that those modules have created, by their `id`.
-        self.sentinels: dict[int, Sentinel] = {}
+        #: The researcher's own modules and submodules that the session has loaded, by name.
+        self.loaded: dict[str, LoadedModule] = {}
+        #: The module and the name of each bare `object()` in those modules and their classes, by its `id`.
+        self.sentinels: dict[int, tuple[str, str]] = {}
         #: The full names that the code imports. `from a import b` adds `a.b`, even if `b` is no module.
         self.imports: set[str] = set()
         #: Whether the code seems to read the date or time. The pickler sets this too.
@@ -107,6 +114,7 @@ class Modules:
         #: The attributes that the code reads by a literal name, as in `getattr(config, "N")`.
         self.looked_up: set[str] = set()
         self.limits = Limits(runtime.limits)
+        self.bytecode = runtime.bytecode
         self._runtime = runtime
         #: The provided modules that no code has imported yet.
         self._unread_provided = set(provided)
@@ -133,6 +141,13 @@ class Modules:
         """Whether tasks have a module's top, given what was required so far."""
         top = top_of(name)
         return top in self._settled_tops or top in self._packages.tops or self._runtime.has(top)
+
+    def is_library(self, name: str) -> bool:
+        """Whether a module is installed or standard, as opposed to the script or a module beside it."""
+        top = top_of(name)
+        if top in MAIN_MODULES or top in self.own or top not in sys.modules:
+            return False
+        return top in _BUILT_IN or top in sys.stdlib_module_names or not is_local(self._all_roots(name))
 
     def version_of(self, distribution: str) -> str | None:
         return self._runtime.packages.get(distribution)
@@ -397,11 +412,22 @@ class Modules:
         """
         source = file.read_bytes()
         if module := sys.modules.get(name):
-            refuse_edited(module, file, source)
-            self.loaded.append(LoadedModule(module, source))
-            with contextlib.suppress(SyntaxError):
-                self.sentinels.update(find_sentinels(module, source))
+            refuse_edited_functions(module, file, source)
+            self.loaded[name] = LoadedModule(module, source, may_be_edited(module))
+            if b"object()" in source:
+                self.sentinels = _find_sentinels(module) | self.sentinels
         return source
+
+
+def _find_sentinels(module: ModuleType) -> dict[int, tuple[str, str]]:
+    """Finds values such as `MISSING = object()`. Code compares them by identity, so a copy would not do."""
+    owners = {f"{kind.__qualname__}.": kind for kind in classes_of(module).values()}
+    return {
+        id(value): (module.__name__, prefix + name)
+        for prefix, owner in {**owners, "": module}.items()
+        for name, value in reversed(vars(owner).items())
+        if type(value) is object
+    }
 
 
 def _can_replace_runtime_module(roots: list[Path]) -> bool:

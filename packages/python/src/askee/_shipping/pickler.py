@@ -1,26 +1,24 @@
 """
 Serializes the functions, classes and values of a call, so that a task can rebuild them in another Python.
 
-Code that volunteers can import is sent by name. Other code is sent as source text, together with the values
-that it uses. Each `_reduce_*` returns a *reduction*: the function, mostly of `_guest.rebuild`, that
-unpickling calls, with its arguments. None leaves the value to pickle's default way.
+Code that volunteers can import is sent by name. Other functions and classes are sent by value, as they are in
+memory. Each `_reduce_*` returns a *reduction*: the function, mostly of `_guest.rebuild`, that unpickling
+calls, with its arguments. None leaves the value to pickle's default way.
 
 Pickling also records what else must be sent. To *require* a module is to make sure that a task can import it.
 If that is impossible, `askee/missing-module` is raised, and says what needs the module: "the function".
 """
 
-import __future__
-
-import ast
 import functools
-import inspect
+import importlib.util
 import io
+import os
 import pathlib
 import pickle
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from types import BuiltinFunctionType, CodeType, FunctionType, MethodType, ModuleType
+from types import BuiltinFunctionType, CellType, CodeType, FunctionType, MethodType, ModuleType
 from typing import Any, Protocol
 
 from .._errors import AskeeError, ResultDiffersWarning
@@ -29,17 +27,13 @@ from .._guest.model import Model
 from .._guest.random import is_generator
 from .._guest.state import CACHED_FUNCTION
 from .._guest.wire import Namespace
-from .bytecode import codes_in, global_names
-from .class_patches import PatchFinder, deleted_paths
-from .class_source import ClassSource, class_source, scope_of, visible_variables
-from .class_state import data_attributes, is_plain_named_tuple, method_defaults
+from .bytecode import codes_in, global_names, imported_names, pack_code
+from .classes import reduce_class
 from .clock import CLOCKS
 from .estimators import reduce_sklearn
 from .files import File
 from .library_variables import Script
-from .members import changed_members
 from .modules import Modules
-from .nested_classes import NestedClasses
 from .numba import reduce_numba
 from .reducers import (
     Definition,
@@ -50,20 +44,17 @@ from .reducers import (
     reduce_cached,
     reduce_descriptor,
     reduce_global_generator,
-    reduce_named_tuple,
     reduce_patched_class,
     reduce_row_class,
 )
-from .reduction import Reduction, reduce_to
+from .reduction import Computed, Reduction, reduce_to
 from .relative_imports import list_relative_imports
-from .session import closure_of, formula_names
+from .session import MAIN_MODULES, closure_of, formula_names
 from .source import Source, function_source
-from .type_variables import defined_before, pseudo_field_names, reduce_annotation
+from .type_variables import reduce_annotation
 
 #: The attributes of a function that are sent in addition to its `__dict__`.
-_FUNCTION_ATTRIBUTES = ("__name__", "__qualname__", "__defaults__", "__kwdefaults__")
-#: The number of fields in a `wire.Location` without its span.
-_FIELDS_BEFORE_SPAN = wire.Location._fields.index("span")
+_FUNCTION_ATTRIBUTES = ("__name__", "__qualname__", "__module__", "__defaults__", "__kwdefaults__")
 
 
 class Cargo(Protocol):
@@ -114,6 +105,10 @@ class CallPickler(pickle.Pickler):
         self.variables: list[object] = []
         #: The names of the globals that were sent, for messages.
         self.sent_globals: list[str] = []
+        #: The classes that were sent by value, each with its `wire.ClassArguments.made`.
+        self.sent_classes: dict[type, list[type]] = {}
+        #: The classes that a task imports from the researcher's modules, as an ordered set.
+        self.imported_classes: dict[type, None] = {}
         #: The `id` of each bare `object()` that was pickled as a copy.
         self.copied_sentinels: set[int] = set()
         self._calls = calls
@@ -121,7 +116,6 @@ class CallPickler(pickle.Pickler):
         self._modules = shipment.modules
         #: The dictionary of globals for a task, by the `id` of the native dictionary that it replaces.
         self._task_scopes: dict[int, Namespace] = {}
-        self._nested_classes = NestedClasses()
 
     def reducer_override(self, value: object) -> Any:
         """Returns how to rebuild a value. Pickle calls this for all but the basic types."""
@@ -158,17 +152,18 @@ class CallPickler(pickle.Pickler):
             # scikit-learn sends all warning filters of this process, and a filter may name the warning class
             # of a package that tasks lack. A new class of the same name takes its place.
             return rebuild.make_warning, (definition.__name__,)
-        if module == "builtins" or (is_importable(definition) and not self._is_script_wrapper(definition)):
-            self._modules.require(module, "the function")
+        if (is_class and module == "builtins") or self._is_imported_by_task(definition):
             self.mentioned.update(definition.__qualname__.split("."))
-            return reduce_patched_class(definition, module) if is_class else None
+            if not is_class:
+                return None
+            ancestors = [kind for kind in definition.__mro__ if kind.__module__ in self._modules.loaded]
+            self.imported_classes.update(dict.fromkeys(filter(is_importable, ancestors)))
+            return reduce_patched_class(definition, module)
         if is_class and is_row_class(definition):
             return reduce_row_class(definition)
-        if is_class and definition in self._nested_classes:
-            key = self._shipment.allow(definition)
-            return self._nested_classes.reduce(definition, key)
         if is_class:
-            return self._reduce_class(definition)
+            made = self.sent_classes.setdefault(definition, [])
+            return reduce_class(definition, self._shipment.allow(definition), made, self._is_library)
         if is_single_dispatch(definition):
             return reduce_to(
                 functools.singledispatch,
@@ -180,108 +175,85 @@ class CallPickler(pickle.Pickler):
             return reduce_cached(definition)
         return self._reduce_function(definition)
 
-    def _is_script_wrapper(self, definition: Definition) -> bool:
-        """Whether `functools.wraps` has given a function of the script the name of one in an own module."""
-        is_from_script = isinstance(definition, FunctionType) and definition.__globals__ is vars(
-            sys.modules["__main__"]
-        )
-        return is_from_script and definition.__module__.partition(".")[0] in self._modules.own
+    def _is_imported_by_task(self, definition: Definition) -> bool:
+        """Whether a task finds this very function or class under its name. It also requires the module."""
+        if not is_importable(definition):
+            return False
+        module = definition.__module__
+        self._modules.require(module, "the function")
+        if module not in self._modules.loaded:
+            return True
+        if isinstance(definition, type):
+            return not any(self._may_be_edited(kind.__module__) for kind in definition.__mro__)
+        # `functools.wraps` gives a replacement the name of the original.
+        is_from_script = getattr(definition, "__globals__", {}).get("__name__") in MAIN_MODULES
+        is_replaced = f"{module}.{definition.__qualname__}" in self._shipment.script.assigned
+        return not (is_from_script or is_replaced or self._may_be_edited(module))
+
+    def _may_be_edited(self, module: str) -> bool:
+        return module in self._modules.loaded and self._modules.loaded[module].may_be_edited
+
+    def _is_library(self, value: object) -> bool:
+        module = value.__name__ if isinstance(value, ModuleType) else getattr(value, "__module__", None)
+        return self._modules.is_library(module or "builtins")
 
     def _reduce_function(self, function: FunctionType) -> Reduction:
-        """Serializes a function as its source text, the globals that it reads, its closure and attributes."""
-        code = function.__code__
-        source = function_source(code, function.__globals__)
-        self._modules.require_imports(source.node, function.__name__)
+        """Serializes a function as its code, the globals that it reads, its closure and its attributes."""
+        source = function_source(function)
+        code = source.code if source else function.__code__
+        scope, used_globals = self._scope_of(function, list(codes_in(code)), source)
         attributes = {name: getattr(function, name) for name in _FUNCTION_ATTRIBUTES}
-        used_globals = self._collect_globals(list(codes_in(code)), function.__globals__)
-        used_globals.update(self._require_relative_imports(source, function.__globals__))
-        state = wire.FunctionState(
-            used_globals=used_globals,
-            closure=closure_of(function),
-            attributes={**attributes, **vars(function)},
-        )
+        state = wire.FunctionState(used_globals, closure_of(function), {**attributes, **vars(function)})
         self.variables += [*state.used_globals.values(), *state.closure.values()]
-        arguments = wire.FunctionArguments(
-            location=self._locate(source),
-            owner=_enclosing_class_name(function),
-            free_variables=list(code.co_freevars),
-            scope=self._task_scope(function.__globals__),
-        )
+        cells = dict(zip(function.__code__.co_freevars, function.__closure__ or ()))
+        arguments = wire.FunctionArguments(*self._describe_code(code, source), cells, scope)
         return reduce_to(
             rebuild.make_function, tuple(arguments), state=tuple(state), set_state=rebuild.fill_function
         )
 
-    def _reduce_class(self, kind: type) -> Reduction:
-        """Serializes a class as its statement, the globals that it reads, and its present members."""
-        scope = scope_of(kind)
-        try:
-            source = class_source(kind, scope)
-        except AskeeError:
-            if is_plain_named_tuple(kind):
-                return reduce_named_tuple(kind, self._shipment.allow(kind))
-            raise
-        self._modules.require_imports(source.node, kind.__name__)
-        flags = _future_flags(scope)
-        statement_globals, method_globals = self._globals_of_class(kind, source, scope, flags)
-        statement_globals.update(self._require_relative_imports(source, scope))
-        if annotation_names := pseudo_field_names(source.node, scope, are_strings=bool(flags)):
-            statement_globals[rebuild.ANNOTATION_NAMES] = annotation_names
-        # A class that is defined within a function gets separate globals, to leave the module's unchanged.
-        is_local = "<locals>" in kind.__qualname__
-        task_scope = _new_scope() if is_local else self._task_scope(scope)
-        arguments = wire.ClassArguments(
-            location=self._locate(source)[:_FIELDS_BEFORE_SPAN],
-            scope=task_scope,
-            used_globals=statement_globals,
-            flags=flags,
-        )
-        members, defaults = self._members_and_defaults(kind, source)
-        copies = self._nested_classes.add(kind, source.statement)
-        state = wire.ClassState(
-            scope=task_scope,
-            used_globals=method_globals,
-            key=self._shipment.allow(kind),
-            members={**members, **copies},
-            defaults=defaults,
-            deleted=deleted_paths(kind, source.statement),
-        )
-        return reduce_to(
-            rebuild.make_class, arguments.to_fields(), state=tuple(state), set_state=rebuild.fill_class
-        )
+    def _scope_of(
+        self, function: FunctionType, codes: list[CodeType], source: Source | None
+    ) -> tuple[Any, Namespace]:
+        """Returns a function's globals in a task, and the variables to add to them. Requires its imports."""
+        scope = function.__globals__
+        loaded = self._modules.loaded.get(scope.get("__name__", ""))
+        if loaded and vars(loaded.module) is scope:
+            # The task imports this module, and `own_state` sends the variables that are mentioned.
+            self._collect_globals(codes, {})
+            return Computed(rebuild.module_value, loaded.module.__name__, "__dict__"), {}
+        if source:
+            self._modules.require_imports(source.node, function.__name__)
+            package = self._require_relative_imports(source, scope)
+        else:
+            self._require_imports_of_bytecode(codes, function.__name__)
+            package = {}
+        # Functions that share their globals here share them in a task too.
+        task_scope = self._task_scopes.setdefault(id(scope), {"__name__": "__main__"})
+        return task_scope, {**self._collect_globals(codes, scope), **package}
 
-    def _members_and_defaults(
-        self, kind: type, source: ClassSource
-    ) -> tuple[Namespace, dict[str, Namespace]]:
-        """Returns the members to assign after the `class` statement, and the remaining methods' defaults."""
-        attributes = data_attributes(kind)
-        defaults = method_defaults(kind)
-        changed = changed_members(kind, source.node, self._modules.own, self._can_send_member)
-        for name in source.replaced:
-            if name not in attributes:
-                changed[name] = vars(kind)[name]
-        other_defaults = {name: values for name, values in defaults.items() if name not in changed}
-        finder = PatchFinder(self._modules.own, self._shipment.script.changed_names, self._can_send_member)
-        return {**attributes, **changed, **finder.find(kind, source.statement)}, other_defaults
+    def _describe_code(self, code: CodeType, source: Source | None) -> tuple[wire.Fields, wire.Fields | bytes]:
+        """Returns the location and the recipe of `wire.FunctionArguments`. Digests of calls override this."""
+        if source:
+            return tuple(source.location), tuple(source.options)
+        version = importlib.util.MAGIC_NUMBER
+        if self._modules.bytecode not in (None, version.hex()):
+            raise AskeeError(
+                "askee/no-source",
+                f"the function {code.co_qualname} has no source text, and the volunteers' Python cannot run "
+                "the bytecode of yours. Define it in a file, or use the volunteers' version of Python",
+            )
+        filename = os.path.basename(code.co_filename)
+        label = f"def {code.co_name}(...): ...  # Sent as bytecode, because no source text compiles to it."
+        return (label, filename, code.co_firstlineno), version + pack_code(code, filename)
 
-    def _globals_of_class(
-        self, kind: type, source: ClassSource, scope: Namespace, flags: int
-    ) -> tuple[Namespace, Namespace]:
-        """Returns the globals that a `class` statement reads, and those that its methods read later."""
-        statement = rebuild.compile_tree(ast.Module([source.node], []), source.filename, flags)
-        codes = list(codes_in(statement))
-        visible = visible_variables(kind, scope)
-        statement_globals = self._collect_globals([code for code in codes if not _runs_later(code)], visible)
-        method_globals = self._collect_globals([code for code in codes if _runs_later(code)], visible)
-        # From Python 3.14 on, annotations are functions. But `dataclass` calls them while the statement runs.
-        annotated = self._collect_globals([code for code in codes if code.co_name == "__annotate__"], visible)
-        statement_globals.update(defined_before(kind, annotated, scope))
-        # Only the methods can use the class itself, which does not exist while its statement runs.
-        statement_globals = {name: value for name, value in statement_globals.items() if value is not kind}
-        # `Base` may have been redefined since `class Child(Base)` ran. The task needs the original base.
-        for base in kind.__bases__:
-            if base.__name__ in statement.co_names:
-                statement_globals[base.__name__] = base
-        return statement_globals, method_globals
+    def _require_imports_of_bytecode(self, codes: list[CodeType], user: str) -> None:
+        for code in codes:
+            self._modules.reads_clock |= not CLOCKS.keys().isdisjoint(code.co_names)
+            if not {"getattr", "hasattr"}.isdisjoint(code.co_names):
+                self._modules.looked_up.update(text for text in code.co_consts if isinstance(text, str))
+            for name in imported_names(code):
+                # The instructions do not show whether an import always runs.
+                self._modules.require(name, user, is_optional=True)
 
     def _require_relative_imports(self, source: Source, scope: Namespace) -> Namespace:
         """Requires the modules of any `from . import x`, and returns the `__package__` that resolves `.`."""
@@ -291,19 +263,6 @@ class CallPickler(pickle.Pickler):
             # The module is optional because the import statement may never run.
             self._modules.require(name, "the function", is_optional=True)
         return {"__package__": package} if names else {}
-
-    def _can_send_member(self, member: object) -> bool:
-        # A trial must not start further trials, which would never end for a method that uses its class.
-        is_trial = self._calls is None
-        return not is_trial and self._shipment.can_send(member)
-
-    def _locate(self, source: Source) -> wire.Fields:
-        """Returns the fields of a `wire.Location`. The pickler for digests of calls overrides this."""
-        return tuple(wire.Location(source.text, source.filename, source.line, source.span))
-
-    def _task_scope(self, scope: Namespace) -> Namespace:
-        """Returns the globals for a task. Functions that share their globals here share them there too."""
-        return self._task_scopes.setdefault(id(scope), _new_scope())
 
     def _collect_globals(self, codes: Sequence[CodeType], scope: Mapping[str, object]) -> Namespace:
         """
@@ -344,6 +303,9 @@ class CallPickler(pickle.Pickler):
     def _reduce_object(self, value: object) -> Reduction | None:
         if type(value) is object:
             return self._reduce_sentinel(value)
+        if type(value) is CellType:
+            # Closures that share a variable share its cell. `fill_function` sets the content.
+            return rebuild.make_cell, ()
         if callable(value):
             # A compiled function, such as `np.square`, is pickled by its name alone.
             self._modules.imports.add(getattr(value, "__module__", None) or type(value).__module__)
@@ -361,7 +323,7 @@ class CallPickler(pickle.Pickler):
 
     def _reduce_sentinel(self, value: object) -> Reduction | None:
         if sentinel := self._modules.sentinels.get(id(value)):
-            return rebuild.module_value, (sentinel.module, sentinel.qualified_name)
+            return rebuild.module_value, sentinel
         self.copied_sentinels.add(id(value))
         return None
 
@@ -409,40 +371,6 @@ class CallPickler(pickle.Pickler):
         file_name = encoded
         self.files.add(file_name)
         return rebuild.load_value, (file_name,)
-
-
-def _enclosing_class_name(function: FunctionType) -> str | None:
-    """Returns the class whose name a task needs to compile a function: `Box` for `Box.resize`."""
-    *enclosing, _ = function.__qualname__.split(".")
-    # Within another function, the last part is `<locals>`.
-    if enclosing and enclosing[-1].isidentifier():
-        return enclosing[-1]
-    # A function within a method needs the class only for `self.__size`, which is compiled to `_Box__size`.
-    names = [name for code in codes_in(function.__code__) for name in code.co_names]
-    for owner in reversed(enclosing):
-        private_prefix = f"_{owner.lstrip('_')}__"
-        if any(name.startswith(private_prefix) for name in names):
-            return owner
-    return None
-
-
-def _new_scope() -> Namespace:
-    return {"__name__": "__main__"}
-
-
-def _future_flags(scope: Mapping[str, object]) -> int:
-    """Returns the compiler's flag for `from __future__ import annotations`, if a module has that import."""
-    flag: int = __future__.annotations.compiler_flag
-    return flag if scope.get("annotations") is __future__.annotations else 0
-
-
-def _runs_later(code: CodeType) -> bool:
-    """Whether code within a `class` statement is a function, which runs only when it is called."""
-    has_own_locals = bool(code.co_flags & inspect.CO_NEWLOCALS)
-    # The code of a comprehension is named `<listcomp>`, `<genexpr>` and so on.
-    is_comprehension = code.co_name.endswith(("comp>", "expr>"))
-    # The bases of `class Box[T](Base)` are evaluated in a scope of their own.
-    return has_own_locals and not is_comprehension and not code.co_name.startswith("<generic parameters")
 
 
 def _used_submodules(package: str, attributes: set[str]) -> Iterator[str]:

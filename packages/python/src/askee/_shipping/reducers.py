@@ -3,15 +3,13 @@
 import collections
 import functools
 import sys
+from types import FunctionType, MappingProxyType
 from typing import Any
 
-from .._guest import rebuild, wire
+from .._guest import rebuild, rebuild_classes
 from .._guest.random import GLOBAL_GENERATORS
-from .class_patches import tuple_defaults
-from .class_state import added_tuple_members
-from .members import patched_members
 from .reduction import Reduction, reduce_to
-from .session import is_portable
+from .session import MAIN_MODULES, functions_in, is_portable
 
 #: Arrays and frames from this size on become files, so that a volunteer gets one copy for all of its tasks.
 LARGE_BYTES = 256 * 1024
@@ -25,7 +23,7 @@ Definition = Any
 def is_importable(definition: Definition) -> bool:
     """Whether a function or class can be imported by its module and qualified name."""
     found: object = sys.modules.get(definition.__module__)
-    if found is None or definition.__module__ in ("__main__", "__mp_main__"):
+    if found is None or definition.__module__ in MAIN_MODULES:
         return False
     for name in definition.__qualname__.split("."):
         found = getattr(found, name, None)
@@ -36,7 +34,7 @@ def reduce_patched_class(kind: type, module: str) -> Reduction | None:
     """Sends an importable class with the methods that the script has assigned to it or to its bases."""
     patches = []
     for base in filter(is_importable, kind.__mro__):
-        members = patched_members(base)
+        members = {name: member for name, member in vars(base).items() if _is_from_script(member)}
         if members:
             patches.append((base, members))
     if not patches:
@@ -44,6 +42,11 @@ def reduce_patched_class(kind: type, module: str) -> Reduction | None:
     return reduce_to(
         rebuild.module_value, (module, kind.__qualname__), state=patches, set_state=rebuild.patch_classes
     )
+
+
+def _is_from_script(member: object) -> bool:
+    is_method = isinstance(member, (FunctionType, staticmethod, classmethod, property, functools.cached_property))
+    return is_method and any(functions_in(member, MAIN_MODULES))
 
 
 def reduce_cached(function: Definition) -> Reduction:
@@ -80,15 +83,19 @@ def reduce_global_generator(value: object) -> Reduction | None:
     return None
 
 
-def reduce_descriptor(value: object) -> Reduction | None:
-    """Serializes the wrappers of methods, which pickle refuses. Subclasses may have other constructors."""
-    if type(value) is staticmethod or type(value) is classmethod:
-        return type(value), (value.__func__,)
-    if type(value) is property:
-        return property, (value.fget, value.fset, value.fdel, value.__doc__)
-    if type(value) is functools.cached_property:
-        return reduce_to(functools.cached_property, (value.func,), state={"attrname": value.attrname})
-    return None
+def reduce_descriptor(value: Any) -> Reduction | None:
+    """Serializes the wrappers of methods, and the read-only dicts of classes, all of which pickle refuses."""
+    arguments: tuple[object, ...]
+    if isinstance(value, property):
+        arguments = property, value.fget, value.fset, value.fdel, value.__doc__
+    elif isinstance(value, (staticmethod, classmethod)):
+        arguments = staticmethod if isinstance(value, staticmethod) else classmethod, value.__func__
+    elif type(value) is MappingProxyType:
+        return rebuild.make_proxy, (dict(value),)
+    else:
+        return None
+    added = {name: part for name, part in getattr(value, "__dict__", {}).items() if not name.startswith("__")}
+    return reduce_to(rebuild_classes.make_descriptor, (type(value), *arguments), state=added or None)
 
 
 def needs_codec(value: Any) -> bool:
@@ -98,21 +105,3 @@ def needs_codec(value: Any) -> bool:
     if package == "numpy" and kind.__name__ == "ndarray":
         return bool(value.dtype.kind in _PLAIN_DTYPE_KINDS and value.nbytes >= LARGE_BYTES)
     return package == "pandas" and not is_row_class(kind)
-
-
-def reduce_named_tuple(kind: Definition, key: str) -> Reduction:
-    """Serializes a named tuple's class as its fields and members, which needs no statement."""
-    create = functools.partial(collections.namedtuple, defaults=list(kind._field_defaults.values()))
-    # Fields such as `_0` come from `rename=True`, without which `namedtuple` refuses such names.
-    if any(name.startswith("_") for name in kind._fields):
-        create = functools.partial(create, rename=True)
-    state = wire.ClassState(
-        scope={},
-        used_globals={},
-        key=key,
-        members={**patched_members(kind), **added_tuple_members(kind), **dict(tuple_defaults(kind))},
-        defaults={},
-        deleted=[],
-    )
-    arguments = (kind.__name__, kind._fields)
-    return reduce_to(create, arguments, state=tuple(state), set_state=rebuild.fill_class)

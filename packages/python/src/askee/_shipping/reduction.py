@@ -21,3 +21,13 @@ def reduce_to(
     Unlike the arguments, the state may refer to the object itself. Without `set_state`, it holds attributes.
     """
     return create, arguments, state, list_items, dict_items, set_state
+
+
+class Computed:
+    """A placeholder that is unpickled as the value of `function(*arguments)`."""
+
+    def __init__(self, function: Callable[..., object], *arguments: object) -> None:
+        self._reduction = function, arguments
+
+    def __reduce__(self) -> tuple[Callable[..., object], tuple[object, ...]]:
+        return self._reduction

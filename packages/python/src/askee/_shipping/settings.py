@@ -7,8 +7,8 @@ Selects the settings, library variables and warning filters of the researcher's 
   a statement in the source text, such as `Image.MAX_IMAGE_PIXELS = None` or `package.set_units("SI")`. The
   value that is sent is the variable's present one.
 
-`TaskState.select` keeps those that can affect the function, and warns about those that cannot be sent. In the
-sandbox, `_guest.settings` applies the selection.
+`TaskState.select` keeps those that can affect the function. A setting that cannot be sent is an error. Sites
+are guesses, so such a variable causes only a warning. In the sandbox, `_guest.settings` applies the selection.
 """
 
 import contextlib
@@ -23,6 +23,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from .._errors import AskeeError
 from .._guest.setting_groups import GROUPS
 from .._guest.settings import (
     Changes,
@@ -161,7 +162,8 @@ class TaskState:
         for group, values in self._settings.changes.items():
             package = GROUPS[group].module.partition(".")[0]
             if self._modules.is_available(package) and _may_use(package, packages, names):
-                selected[group] = self._sendable_values(group, values)
+                self._refuse_unsendable(group, values)
+                selected[group] = values
                 if package in _SIGNS_OF_USE:
                     # Applying the settings imports the package, so the task must have it.
                     self._modules.imports.add(package)
@@ -176,18 +178,15 @@ class TaskState:
                 "errors. Test with np.isfinite"
             )
 
-    def _sendable_values(self, group: str, values: dict[str, object]) -> dict[str, object]:
-        """Returns the settings of a group that can be sent, and warns about the others."""
-        sendable = {}
+    def _refuse_unsendable(self, group: str, values: dict[str, object]) -> None:
         for key, value in values.items():
             # Matplotlib's `text.usetex` needs LaTeX, which a task cannot run.
-            if key != "text.usetex" and self._can_send(value):
-                sendable[key] = value
-            else:
-                self._warn_once(
-                    f"your setting {key} ({group}) cannot be sent to volunteers, so results may differ"
+            if key == "text.usetex" or not self._can_send(value):
+                raise AskeeError(
+                    "askee/cannot-send",
+                    f"your setting {key} ({group}) cannot be applied in a task, so results could differ. "
+                    "Restore its default while you send the job",
                 )
-        return sendable
 
     def _select_filters(self, names: set[str]) -> list[Filter]:
         """
@@ -245,11 +244,11 @@ class TaskState:
                 if is_imported_by_task and not site.is_in_function:
                     # The task runs this statement itself, when it imports the researcher's module.
                     continue
-                if site.action == "delete":
-                    # A deletion is also listed as a change of the attribute's owner.
+                if site.action in ("delete", "reassign"):
+                    # Only `own_state` needs these. A deletion is also listed as a change of its owner.
                     continue
                 if package in own_packages:
-                    # `config.N = 7` changes no library. `session.assignments` finds such values.
+                    # `config.N = 7` changes no library. `own_state` finds such values.
                     continue
                 if self._task_uses(package, packages):
                     yield site

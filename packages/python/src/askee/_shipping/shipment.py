@@ -17,13 +17,13 @@ from dataclasses import dataclass
 from .._errors import AskeeError
 from .._guest import codec, wire
 from .._guest.wire import Call
+from .classes import members_of
 from .files import item_digest, item_path
 from .library_variables import scan_script
-from .module_patches import patches
 from .modules import Modules
+from .own_state import OwnState
 from .pickler import CallPickler
 from .reducers import LARGE_BYTES
-from .session import assignments
 from .settings import Settings, TaskState
 from .unsupported import refuse_unsupported
 
@@ -45,16 +45,6 @@ class Parcel:
     names: frozenset[str]
     #: Identifies the calls. Unlike `pickled`, it does not depend on the time.
     digest: str
-
-
-@dataclass(frozen=True)
-class _ModuleValues:
-    """What some code needs from the researcher's modules."""
-
-    #: The present values of the variables that the code uses, as after `config.N = 7`.
-    assignments: list[wire.Assignment]
-    #: The names that the code uses, and those in the functions that it reaches.
-    reached_names: set[str]
 
 
 class Shipment:
@@ -79,12 +69,11 @@ class Shipment:
         self._start_time = time.time()
         #: The lowest index in the first parcel; None until that is packed.
         self._first_index: int | None = None
-        #: A cache, by the names that the code uses and the number of loaded modules.
-        self._module_values: dict[tuple[frozenset[str], int], _ModuleValues] = {}
         #: Each large value and its file name, by `id`. Holding the value prevents the reuse of its id.
         self._large_values: dict[int, tuple[object, str]] = {}
         #: What the researcher's source text shows, such as its assignments to libraries' variables.
         self.script = scan_script()
+        self._own_state = OwnState(modules, self.script, self._try_pickling)
         self._task_state = TaskState(settings, self.script, modules, self.can_send)
 
     def pack(self, calls: Mapping[int, Call]) -> Parcel:
@@ -155,7 +144,7 @@ class Shipment:
             )
             pickler.dump(list(setup))
         except _PICKLING_ERRORS as error:
-            raise _cannot_send(error, pickler.sent_globals) from error
+            raise self._explain_failure(error, pickler) from error
         if not pickler.copied_sentinels.isdisjoint(self.modules.sentinels):
             # A sentinel was pickled before the code that needs its module.
             return self._pickle_body(calls)
@@ -168,49 +157,51 @@ class Shipment:
         For example, a function that reads `config.N` is followed by the assignment `config.N = 7`.
         """
         pickler.dump(value)
-        sent_targets: set[tuple[str, tuple[str, ...]]] = set()
-        # Pickling `config.model = fit` adds the names that `fit` uses to `pickler.mentioned`. Those names
-        # may need further assignments, so this repeats until nothing is new.
-        while True:
-            needed = self._gather_module_values(pickler)
-            unsent = [new for new in needed if (new.module, new.path) not in sent_targets]
-            if not unsent:
-                return
-            sent_targets.update((assignment.module, assignment.path) for assignment in unsent)
-            pickler.dump(tuple(tuple(assignment) for assignment in unsent))
-
-    def _gather_module_values(self, pickler: CallPickler) -> list[wire.Assignment]:
-        """
-        Returns the assignments to the researcher's modules that the code pickled so far needs.
-
-        It also adds the names in the functions that this code reaches to `pickler.mentioned`, and the
-        modules' classes to `classes`.
-        """
+        sent: set[tuple[str, tuple[str | int, ...]]] = set()
         names = pickler.mentioned
-        loaded = list(self.modules.loaded)
-        if loaded and not names.isdisjoint(("getattr", "hasattr")):
-            names |= self.modules.looked_up
-        key = frozenset(names), len(loaded)
-        if key not in self._module_values:
-            # `assignments` adds the reached names to `names`.
-            plain = list(assignments(loaded, names, self.can_send))
-            others = patches(loaded, names, self.script, plain, self.can_send)
-            found = [wire.Assignment(*fields) for fields in (*plain, *others)]
-            self._module_values[key] = _ModuleValues(found, reached_names=set(names))
-            for module, _source in loaded:
-                self.classes.update(codec.classes_of(module))
-        needed = self._module_values[key]
-        # A cached result has not added its names yet.
-        pickler.mentioned |= needed.reached_names
-        return needed.assignments
+        # Pickling `config.model = fit` adds the names that `fit` uses, and so does a function that the task
+        # imports. Those names may need further assignments, so this repeats until nothing is new.
+        while self.modules.loaded:
+            count = len(names)
+            if not names.isdisjoint(("getattr", "hasattr")):
+                names |= self.modules.looked_up
+            needed = self._own_state.assignments(pickler.imported_classes, names)
+            unsent = [new for new in needed if (new.module, new.path) not in sent]
+            if len(names) > count:
+                # Whether a variable is sent can depend on the others that are used, so the names come first.
+                continue
+            if not unsent:
+                break
+            sent.update((assignment.module, assignment.path) for assignment in unsent)
+            pickler.dump(tuple(map(tuple, unsent)))
+        for loaded in self.modules.loaded.values():
+            self.classes.update(codec.classes_of(loaded.module))
 
     def can_send(self, value: object) -> bool:
         """Whether pickling the value succeeds. The modules, files and classes that it needs stay added."""
+        return self._try_pickling(value) is not None
+
+    def _try_pickling(self, value: object) -> bytes | None:
+        file = io.BytesIO()
         try:
-            CallPickler(io.BytesIO(), self, calls=None).dump(value)
-        except (*_PICKLING_ERRORS, AskeeError):
-            return False
-        return True
+            CallPickler(file, self, calls=None).dump(value)
+        except Exception:
+            # A value's own `__reduce__` or `__getstate__` may raise anything.
+            return None
+        return file.getvalue()
+
+    def _explain_failure(self, error: Exception, pickler: CallPickler) -> AskeeError:
+        """Names the member of a class that cannot be sent, or else the function's variables."""
+        message = f"a value cannot be sent to volunteers: {error}"
+        for kind in reversed(pickler.sent_classes):
+            for name, value in members_of(kind).items():
+                if f"{type(value).__name__}'" in str(error) and not self.can_send(value):
+                    advice = "Move the class to a module, or set that member in an initializer"
+                    return AskeeError("askee/cannot-send", f"{message} ({kind.__qualname__}.{name}). {advice}")
+        if pickler.sent_globals:
+            suspects = ", ".join(dict.fromkeys(pickler.sent_globals))
+            message += f" (the function uses {suspects}). Create it inside the function, or in an initializer"
+        return AskeeError("askee/cannot-send", message)
 
     def encode(self, value: object) -> bytes | str:
         """
@@ -245,11 +236,3 @@ class Shipment:
         key = f"{len(self.classes)}:{kind.__name__}"
         self.classes[key] = kind
         return key
-
-
-def _cannot_send(error: Exception, sent_globals: list[str]) -> AskeeError:
-    message = f"a value cannot be sent to volunteers: {error}"
-    if sent_globals:
-        suspects = ", ".join(dict.fromkeys(sent_globals))
-        message += f" (the function uses {suspects}). Create it inside the function, or in an initializer"
-    return AskeeError("askee/cannot-send", message)

@@ -6,14 +6,17 @@ export type LargeValues = ReadonlyMap<string, Buffer>
 
 const MAX_NAME_LENGTH = 200
 
-/** The qualified name of a node `global`. NumPy 2 renamed its package `core`. */
-function nameOf(data: Data | undefined): string | undefined {
+/**
+ * The qualified name of a node `global`, as it was when the format was defined. NumPy 2 has renamed its package `core`
+ * since, and later releases of Askee name the modules of their own functions.
+ */
+export function nameOf(data: Data | undefined): string | undefined {
   const [module, name] = fieldsOf(data, 'global') ?? []
   if (typeof module !== 'string' || typeof name !== 'string') return undefined
-  return `${module.slice(0, MAX_NAME_LENGTH)}.${name.slice(0, MAX_NAME_LENGTH)}`.replace(
-    /^numpy\._core\./,
-    'numpy.core.',
-  )
+  return `${module.slice(0, MAX_NAME_LENGTH)}.${name.slice(0, MAX_NAME_LENGTH)}`
+    .replace(/^numpy\._core\./, 'numpy.core.')
+    .replace(/^askee\._guest\.codec\./, 'askee._codec.')
+    .replace(/^askee\._guest\.rebuild(?:_classes)?\./, 'askee._guest.')
 }
 
 /**

@@ -24,7 +24,7 @@ from ..._campaign import Result
 from ..._errors import ResultDiffers, ResultDiffersWarning
 from ..._guest.model import Model
 from ..._guest.wire import ANSWER_FILE
-from ..._shipping.edited_modules import describe_rewritten_packages
+from ..._shipping.load_record import describe_rewritten_packages
 from ..._shipping.files import Files, named_paths
 from ..._shipping.shipment import Parcel
 from ..answers import printable, read_answers

@@ -5,8 +5,6 @@ A digest stays the same from one run to the next, unless the work changes. Earli
 digests on disk, so any change to the bytes that they cover discards users' finished results.
 """
 
-import ast
-import contextlib
 import functools
 import hashlib
 import io
@@ -16,6 +14,7 @@ from pathlib import Path
 from typing import NamedTuple, cast
 
 from ..._guest.state import CACHED_FUNCTION
+from ..._shipping.bytecode import behavior
 from ..._shipping.files import Files, digest_content
 from ..._shipping.pickler import CallPickler
 from ..._shipping.shipment import Call, Shipment
@@ -31,8 +30,6 @@ _LARGE_CONTAINER_LENGTH = 64
 _LARGE_TEXT_LENGTH = 1024
 #: Longer integers are pickled instead of printed, because Python refuses to print a very long one.
 _MAX_PRINTED_BITS = 999
-
-_dump_tree = functools.lru_cache(maxsize=256)(ast.dump)
 
 
 def digest_of(*parts: object) -> str:
@@ -148,12 +145,9 @@ class _CanonicalPickler(CallPickler):
             return f"{type(value).__name__}:{sorted(map(ascii, value))}".encode()
         return None
 
-    def _locate(self, source: Source) -> tuple[object, ...]:
-        """Replaces a definition's text and position by its syntax tree, so that comments do not count."""
-        # Generated code can be nested too deeply for `ast.dump`. Its text and position then count after all.
-        with contextlib.suppress(RecursionError, ValueError):
-            return (_dump_tree(source.node),)
-        return super()._locate(source)
+    def _describe_code(self, code: types.CodeType, source: Source | None) -> tuple[tuple[()], bytes]:
+        """Replaces a function's text and position by its instructions, so that comments do not count."""
+        return (), behavior(code).encode()
 
 
 class _ArgumentPickler(_CanonicalPickler):
