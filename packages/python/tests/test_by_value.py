@@ -172,7 +172,9 @@ class Keys(unittest.TestCase):
         """Each key comes from another folder."""
         main = textwrap.dedent(self.SCRIPT).replace(old, new)
         with tempfile.TemporaryDirectory() as folder:
-            write_modules(folder, {"plain": read_support_module("plain"), "helper": self.HELPER, "main": main})
+            write_modules(
+                folder, {"plain": read_support_module("plain"), "helper": self.HELPER, "main": main}
+            )
             script = str(pathlib.Path(folder, "main.py"))
             return run_python(folder, [script], PYTHONPATH=str(SOURCE_ROOT), PYTHONHASHSEED=str(hash_seed))[0]
 

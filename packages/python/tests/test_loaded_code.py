@@ -242,7 +242,8 @@ class EditedModules(unittest.TestCase):
                 edit(model, old, new)
             def work(_):
                 fit = model.Fit()
-                return model.Pair(1, 2).left, model.Site(1, 2), fit.scaled(), fit.size, bool(fit), model.Level(1)
+                tuples = model.Pair(1, 2).left, model.Site(1, 2)
+                return tuples, fit.scaled(), fit.size, bool(fit), model.Level(1)
             print(attempt(work, 0) == [work(0)])
         """
         self.assertEqual(run(script, model=self.MODEL), ["True"])

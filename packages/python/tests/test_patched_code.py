@@ -252,5 +252,7 @@ same, changed = Frozen(), Frozen()
 
     def test_a_change_that_cannot_be_sent_is_refused(self):
         script = f"{SETUP}import m\nm.LOCK = threading.Lock()\nunchecked(lambda _: bool(m.LOCK), [0])"
-        with self.assertRaisesRegex(AssertionError, r"changes m\.LOCK, but its value cannot be sent.*initializer"):
+        with self.assertRaisesRegex(
+            AssertionError, r"changes m\.LOCK, but its value cannot be sent.*initializer"
+        ):
             run_with_prelude(script, m=MODULE)

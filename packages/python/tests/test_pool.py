@@ -258,9 +258,7 @@ class Session(unittest.TestCase):
             pathlib.Path("model.py").write_text("# A comment changes nothing.\\ndef f(x): return x + 1000")
             print(unchecked(model.f, [1]).values())
         """
-        self.assertEqual(
-            run(script, model="def f(x): return x + 1"), ["askee/no-source", "[2]", "[1001]"]
-        )
+        self.assertEqual(run(script, model="def f(x): return x + 1"), ["askee/no-source", "[2]", "[1001]"])
 
     def test_an_executor_has_pool_options_and_returns_own_classes_exceptions_and_warnings(self):
         script = """

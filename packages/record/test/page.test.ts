@@ -171,7 +171,7 @@ it('CMP-24 OPS-7 the page and the metadata change only together with their wordi
       .join()
       .replace(JSON.parse(String(files.get('record.json'))).created, ''),
   )
-  expect([WORDING, digestOf(Buffer.from(texts.join())).slice(0, 16)]).toEqual([2, 'a244347b9d5af506'])
+  expect([WORDING, digestOf(Buffer.from(texts.join())).slice(0, 16)]).toEqual([3, '042971748542740a'])
 })
 
 // Released records contain these bytes. Do not update a digest: see the README for how to change a generated file.

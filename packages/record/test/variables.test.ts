@@ -134,7 +134,9 @@ describe.skipIf(!hasPython)("the Python package's calls", () => {
 
   it('CMP-24 give a page that names the variables, and the command that reads the values', async () => {
     const page = String((await recordOf(createJob(batches))).get('ro-crate-preview.html'))
-    expect(page).toMatch(/<dt>Variables<\/dt>.*patients.*override what a module's file.*askee results RECORD/s)
+    expect(page).toMatch(
+      /<dt>Variables<\/dt>.*patients.*override what a module's file.*askee results RECORD/s,
+    )
   })
 
   it('CMP-24 show the heading of a class, and label bytecode', () => {

@@ -142,6 +142,7 @@ export async function describeRuntime(runtime: InterpreterRuntime): Promise<obje
     path,
     args,
     env,
+    bytecode: await readBytecodeVersion(runtime),
     snapshots,
     omittable,
     sampling: SAMPLING,
@@ -178,7 +179,7 @@ export async function listRuntimeContents({ library, module }: InterpreterRuntim
  * Returns the four bytes that identify the version of a runtime's bytecode, in hexadecimal. They start each compiled
  * module of its library's archive. Undefined if it has none.
  */
-export async function readBytecodeVersion({ library }: InterpreterRuntime): Promise<string | undefined> {
+async function readBytecodeVersion({ library }: InterpreterRuntime): Promise<string | undefined> {
   const archive = library.find(({ path }) => LIBRARY_ARCHIVE.test(path))?.source
   if (archive === undefined) return undefined
   const compiled = (await listZipEntries(archive)).find(({ name }) => name.endsWith('.pyc'))

@@ -144,7 +144,9 @@ class VariableFinder {
     const name = textOf(key).replace(/^.*:/s, '')
     const choices = this.#elements(argumentsOf(kind).at(-1)).map(tupleOf)
     // A preparation sets an attribute of a choice, or a method.
-    const prepared = this.#elements(preparations).flatMap((call) => (isNode(call) ? [argumentsOf(call).slice(1)] : []))
+    const prepared = this.#elements(preparations).flatMap((call) =>
+      isNode(call) ? [argumentsOf(call).slice(1)] : [],
+    )
     for (const [member, value] of [...this.#entries(members), ...choices, ...prepared])
       if (!INTERNAL.test(textOf(member)) && !GENERATED_MEMBER.test(textOf(member)))
         this.#add(`${name}.${textOf(member)}`, value)

@@ -7,7 +7,6 @@ import pickle
 import sys
 from typing import Any
 
-
 #: The first byte of data that zlib, gzip, bzip2, xz, LZMA or LZ4 has compressed. Mistaking a plain pickle for
 #: compressed data does no harm, because joblib reads plain pickles too.
 _COMPRESSED = (b"x", b"\x1f", b"B", b"\xfd", b"]", b"\x04")

@@ -95,7 +95,9 @@ def fill_function(function: FunctionType, fields: Fields) -> None:
         setattr(function, name, value)
 
 
-def compile_function(location: Location, options: CompileOptions, free_variables: Collection[str]) -> CodeType:
+def compile_function(
+    location: Location, options: CompileOptions, free_variables: Collection[str]
+) -> CodeType:
     """
     Compiles a function inside a wrapper that never runs, and picks its code from the wrapper's constants.
 

@@ -82,7 +82,9 @@ def make_dataclass(name: str, fields: list[Fields], options: Namespace, has_post
     import typing
 
     markers = {"_FIELD_CLASSVAR": typing.ClassVar, "_FIELD_INITVAR": dataclasses.InitVar}
-    described = [(key, markers.get(role, object), dataclasses.field(**given)) for key, _, role, given in fields]
+    described = [
+        (key, markers.get(role, object), dataclasses.field(**given)) for key, _, role, given in fields
+    ]
     namespace = {"__post_init__": None} if has_post_init else {}
     twin: Any = dataclasses.make_dataclass(name, described, namespace=namespace, **options)
     for key, annotation, *_ in fields:

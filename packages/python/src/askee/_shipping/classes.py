@@ -25,8 +25,18 @@ from .class_decorators import library_decorators
 from .reduction import Computed, Reduction, reduce_to
 
 #: The members that Python creates or caches in any class.
-_AUTOMATIC = """__dict__ __weakref__ __firstlineno__ __static_attributes__ __slotnames__ _abc_impl __annotate__
-    __annotate_func__ __annotations_cache__ __signature__ __new_member__ __classdictcell__""".split()
+_AUTOMATIC = {
+    *(
+        "__dict__",
+        "__weakref__",
+        "__firstlineno__",
+        "__static_attributes__",
+        "__slotnames__",
+        "__signature__",
+    ),
+    *("__annotate__", "__annotate_func__", "__annotations_cache__", "__classdictcell__"),
+    *("__signature__", "__new_member__", "_abc_impl"),
+}
 #: Matches an enum's own records, such as `_member_map_`, but not the hooks that a class may define.
 _ENUM_TABLE = re.compile(r"(?!_missing_|_boundary_|_repr_)_[^_].*_")
 #: The members that a task needs while it creates the class.
@@ -62,7 +72,7 @@ def _is_automatic(kind: type, name: str, value: Any) -> bool:
 
 def choice_attributes(kind: type) -> Iterator[tuple[str, str, object]]:
     """Yields `("RED", "weight", 2)` if an enum has `RED.weight = 2`. Its members are called choices here."""
-    for name, choice in kind.__members__.items() if isinstance(kind, enum.EnumType) else ():
+    for name, choice in vars(kind).get("_member_map_", {}).items():
         for attribute, value in vars(choice).items():
             if not re.fullmatch("_.*_", attribute):
                 yield name, attribute, value

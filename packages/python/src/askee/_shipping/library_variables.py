@@ -89,7 +89,9 @@ class Script:
             for site in sites:
                 if site.action in ("assign", "mutate"):
                     # A function may never have run.
-                    origins.setdefault(_dotted(site.target), []).extend([] if site.is_in_function else [origin])
+                    origins.setdefault(_dotted(site.target), []).extend(
+                        [] if site.is_in_function else [origin]
+                    )
         return origins
 
     @functools.cached_property

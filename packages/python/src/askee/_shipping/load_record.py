@@ -68,7 +68,12 @@ def may_be_edited(module: ModuleType) -> bool:
     # Older bytecode shows an edit before `import askee`, or one in the second in which the file was compiled.
     # Python does not notice the latter, and loads the old code.
     with contextlib.suppress(OSError):
-        if spec and spec.cached and spec.origin and os.path.getmtime(spec.cached) < os.path.getmtime(spec.origin):
+        if (
+            spec
+            and spec.cached
+            and spec.origin
+            and os.path.getmtime(spec.cached) < os.path.getmtime(spec.origin)
+        ):
             return True
     return _was_rewritten(module)
 
@@ -95,7 +100,7 @@ def refuse_edited_functions(module: ModuleType, file: Path, source: bytes) -> No
     Sending the loaded function would not be enough, because the import may already call the edited one.
     """
     # An import hook, such as that of pytest, compiles other code than the file has.
-    if type(module.__loader__) is not SourceFileLoader:
+    if type(vars(module).get("__loader__")) is not SourceFileLoader:
         return
     for value in list(vars(module).values()):
         for function in functions_in(value, {module.__name__}):

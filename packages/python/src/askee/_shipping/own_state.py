@@ -51,7 +51,9 @@ class _Trial(NamedTuple):
 
 
 class OwnState:
-    def __init__(self, modules: Modules, script: Script, try_pickling: Callable[[object], bytes | None]) -> None:
+    def __init__(
+        self, modules: Modules, script: Script, try_pickling: Callable[[object], bytes | None]
+    ) -> None:
         self._modules = modules
         self._script = script
         self._try_pickling = try_pickling
@@ -85,7 +87,9 @@ class OwnState:
         """
         together = read_module_text(loaded.source).set_by_functions & used.keys()
         module = loaded.module.__name__
-        is_complete = all(self._try(_Place(module, (name,)), used[name]).can_send for name in sorted(together))
+        is_complete = all(
+            self._try(_Place(module, (name,)), used[name]).can_send for name in sorted(together)
+        )
         return set() if is_complete else together
 
     def _visit_class(self, kind: type, names: set[str]) -> Iterator[Assignment]:
@@ -133,13 +137,17 @@ class OwnState:
     def _is_patched(self, place: _Place, value: object) -> bool:
         """Whether a statement assigns the place from outside of its module, or it has the script's code."""
         is_class = isinstance(value, type)
-        return str(place) in self._script.assigned or (not is_class and any(functions_in(value, MAIN_MODULES)))
+        return str(place) in self._script.assigned or (
+            not is_class and any(functions_in(value, MAIN_MODULES))
+        )
 
     def _is_sent(self, place: _Place, value: object) -> bool:
         """:raises AskeeError: `askee/cannot-send` if the script has changed a value that cannot be sent"""
         loaded = self._modules.loaded[place.module]
         is_reassigned = place.module in self._script.reassigned_owners and is_portable(value)
-        if not (self._is_patched(place, value) or is_reassigned) and self._is_made_by_task(loaded, place, value):
+        if not (self._is_patched(place, value) or is_reassigned) and self._is_made_by_task(
+            loaded, place, value
+        ):
             return False
         trial = self._try(place, value)
         origins = self._script.changed.get(str(place))
@@ -155,7 +163,9 @@ class OwnState:
         if place not in self._trials:
             pickled = self._try_pickling(value)
             module = self._modules.loaded[place.module].module
-            self._trials[place] = _Trial(pickled is not None, _names_local_path(value, pickled or b"", module))
+            self._trials[place] = _Trial(
+                pickled is not None, _names_local_path(value, pickled or b"", module)
+            )
         return self._trials[place]
 
     def _is_made_by_task(self, loaded: LoadedModule, place: _Place, value: object) -> bool:

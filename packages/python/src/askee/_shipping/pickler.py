@@ -231,7 +231,9 @@ class CallPickler(pickle.Pickler):
         task_scope = self._task_scopes.setdefault(id(scope), {"__name__": "__main__"})
         return task_scope, {**self._collect_globals(codes, scope), **package}
 
-    def _describe_code(self, code: CodeType, source: Source | None) -> tuple[wire.Fields, wire.Fields | bytes]:
+    def _describe_code(
+        self, code: CodeType, source: Source | None
+    ) -> tuple[wire.Fields, wire.Fields | bytes]:
         """Returns the location and the recipe of `wire.FunctionArguments`. Digests of calls override this."""
         if source:
             return tuple(source.location), tuple(source.options)

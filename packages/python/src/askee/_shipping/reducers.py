@@ -45,7 +45,9 @@ def reduce_patched_class(kind: type, module: str) -> Reduction | None:
 
 
 def _is_from_script(member: object) -> bool:
-    is_method = isinstance(member, (FunctionType, staticmethod, classmethod, property, functools.cached_property))
+    is_method = isinstance(
+        member, (FunctionType, staticmethod, classmethod, property, functools.cached_property)
+    )
     return is_method and any(functions_in(member, MAIN_MODULES))
 
 

@@ -67,7 +67,9 @@ def wrapped_parts(value: object) -> dict[str, object]:
         parts = {name: getattr(value, name, None) for name in _WRAPPER_ATTRIBUTES}
     else:
         # Another object may run code for any attribute that is read.
-        parts = {"__wrapped__": getattr(value, "__dict__", {}).get("__wrapped__") if callable(value) else None}
+        parts = {
+            "__wrapped__": getattr(value, "__dict__", {}).get("__wrapped__") if callable(value) else None
+        }
     # A `staticmethod`, for example, has one function under two names.
     by_identity = {id(part): (name, part) for name, part in parts.items() if part is not None}
     return dict(by_identity.values())

@@ -8,7 +8,7 @@ Selects the settings, library variables and warning filters of the researcher's 
   value that is sent is the variable's present one.
 
 `TaskState.select` keeps those that can affect the function. A setting that cannot be sent is an error. Sites
-are guesses, so such a variable causes only a warning. In the sandbox, `_guest.settings` applies the selection.
+are guesses, so such a variable causes only a warning. `_guest.settings` applies the selection in a task.
 """
 
 import contextlib

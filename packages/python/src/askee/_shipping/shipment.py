@@ -197,7 +197,9 @@ class Shipment:
             for name, value in members_of(kind).items():
                 if f"{type(value).__name__}'" in str(error) and not self.can_send(value):
                     advice = "Move the class to a module, or set that member in an initializer"
-                    return AskeeError("askee/cannot-send", f"{message} ({kind.__qualname__}.{name}). {advice}")
+                    return AskeeError(
+                        "askee/cannot-send", f"{message} ({kind.__qualname__}.{name}). {advice}"
+                    )
         if pickler.sent_globals:
             suspects = ", ".join(dict.fromkeys(pickler.sent_globals))
             message += f" (the function uses {suspects}). Create it inside the function, or in an initializer"

@@ -46,7 +46,7 @@ def text_of(function: FunctionType) -> str:
     """Returns the file, the notebook's cell or the prompt's input that has defined a function, if known."""
     code = function.__code__
     # Python keeps the text of the prompt and of `python -c` apart from the files, by code object.
-    interactive = getattr(linecache, "_getlines_from_code", lambda _: [])(code)
+    interactive: list[str] = getattr(linecache, "_getlines_from_code", lambda _: [])(code)
     return "".join(linecache.getlines(code.co_filename, function.__globals__) or interactive)
 
 
@@ -57,12 +57,16 @@ def _find(code: CodeType, qualified_name: str, path: str, text: str) -> Source |
     options = wire.CompileOptions(_enclosing_class(qualified_name), flags)
     # pytest rewrites `assert` statements to call itself, so its code can only be recognized by its place.
     is_rewritten = any("@pytest_ar" in part.co_names for part in codes_in(code))
-    nodes = [node for node in definitions_in(text).get(code.co_name, []) if not isinstance(node, ast.ClassDef)]
+    nodes = [
+        node for node in definitions_in(text).get(code.co_name, []) if not isinstance(node, ast.ClassDef)
+    ]
     for node in sorted(nodes, key=lambda node: abs(first_line(node) - code.co_firstlineno)):
         location = _locate(node, path, text)
         with contextlib.suppress(SyntaxError, RecursionError), warnings.catch_warnings(action="ignore"):
             compiled = rebuild.compile_function(location, options, code.co_freevars)
-            if behavior(compiled) == behavior(code) or (is_rewritten and location.line == code.co_firstlineno):
+            if behavior(compiled) == behavior(code) or (
+                is_rewritten and location.line == code.co_firstlineno
+            ):
                 return Source(location, options, node, compiled)
     return None
 

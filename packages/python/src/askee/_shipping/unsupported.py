@@ -119,10 +119,10 @@ def _mentions_any(function: FunctionType, failing: Iterable[str]) -> bool:
 
 def _read_body(function: FunctionType) -> list[ast.stmt]:
     """Returns the function's statements, or none if its source is not available."""
-    try:
-        node = function_source(function.__code__, function.__globals__).node
-    except AskeeError:
+    source = function_source(function)
+    if source is None:
         return []
+    node = source.node
     if isinstance(node, ast.Lambda):
         return [ast.Return(node.body)]
     return list(node.body)

@@ -24,8 +24,8 @@ from ..._campaign import Result
 from ..._errors import ResultDiffers, ResultDiffersWarning
 from ..._guest.model import Model
 from ..._guest.wire import ANSWER_FILE
-from ..._shipping.load_record import describe_rewritten_packages
 from ..._shipping.files import Files, named_paths
+from ..._shipping.load_record import describe_rewritten_packages
 from ..._shipping.shipment import Parcel
 from ..answers import printable, read_answers
 from ..runtime import CODE_FOLDER
