@@ -145,7 +145,7 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
   it('WSM-12 name a folder from elsewhere, or a withheld file, that changes what a glob finds', async () => {
     const files = { 'study/data/a.csv': '1', 'study/data/deep/keys.txt': '1', 'other/b.csv': '2' }
     for (const [pattern, expected] of [
-      ['**/*.csv', 'where a task also has other/b.csv'],
+      ['**/*.csv', 'where a task also has other, which is sent from'],
       ['**/*.txt', 'data/deep/keys.txt is withheld'],
     ]) {
       const { run } = await createStudy(files, () => [`listed-${hex(`.//${pattern}`)}`])

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
+import { guessPythonCause } from '../src/comparison/causes.ts'
 import { compareValues } from '../src/comparison/values.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-values-'))
@@ -49,4 +50,12 @@ it('WSM-9 judges no request that is malformed or too large', async () => {
   await expect(compare([{ values: [0, 0, 0], length: 2 ** 50 }], [1])).rejects.toThrow('lacks numbers')
   truncateSync(join(folder, 'request.json'), 2 ** 28 + 1)
   expect(await compareValues(folder)).toMatchObject({ reason: 'too-large' })
+})
+
+it.for([
+  [{ names: ['numpy'] }, 'versions of packages'],
+  [{ names: ['svd', 'st_mtime'] }, 'modification time'],
+  [{ names: ['svd'], isTiny: true }, 'residual'],
+] as const)('WSM-12 the guess at a cause follows the evidence %j', ([evidence, expected]) => {
+  expect(guessPythonCause(evidence)).toContain(expected)
 })

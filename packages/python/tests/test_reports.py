@@ -14,8 +14,6 @@ from support.scripts import run_with_prelude
 
 from askee._campaign import Result
 from askee._client.answers import read_answers
-from askee._client.comparison.causes import suggest_checks
-from askee._client.comparison.difference import Difference
 from askee._client.comparison.sample import _why_unknown
 from askee._client.comparison.verdict import Outcome
 from askee._client.sent_files import UnsentPaths
@@ -330,10 +328,6 @@ class CreatedFiles(unittest.TestCase):
 
 
 class Causes(unittest.TestCase):
-    def test_a_large_difference_is_not_blamed_on_integers(self):
-        text = suggest_checks(Difference("", 1, 2**32 + 1), frozenset(["numpy"]), is_tiny=False)
-        self.assertRegex(text, "^The cause is not known. To check: `askee runtime` lists [^;]*$")
-
     def test_the_signal_is_that_of_the_run_that_was_killed(self):
         runs = [
             Outcome("value", 1),

@@ -12,6 +12,7 @@ import type { PlannedJob } from '../planning/plan.ts'
 import { findNativeProgram } from '../program/native-program.ts'
 import { GUARD_PREFIX, PYTHON_GUARD } from '../python/guard.ts'
 import { TaskReports } from '../results/reports.ts'
+import { FMA_CAUSE, guessPythonCause, suggestChecks } from './causes.ts'
 import {
   compareOutputs,
   type Difference,
@@ -250,8 +251,7 @@ export class NativeCheck implements AsyncDisposable {
     signal: AbortSignal,
   ): Promise<string> {
     const isFma = await this.#agreesWithoutFma(task, output, signal).catch(() => undefined)
-    if (isFma)
-      return "Likely cause: rounding by fused multiply-add (FMA) in this computer's math library. Without FMA, the native run agrees with the task"
+    if (isFma) return `Likely cause: ${FMA_CAUSE}`
     if (!this.#isPython && isOverflow(difference)) return `Likely cause: overflow. ${NARROW_TYPES}`
     // What was observed is a better lead than these guesses.
     if (!haveDifferentNumbers(difference) || this.reports.describe(task).length > 0)
@@ -263,15 +263,9 @@ export class NativeCheck implements AsyncDisposable {
   }
 
   #suggestChecks(task: JobDefinition, suggestions: readonly string[]): string {
-    const versions = this.#isPython ? 'the versions of packages (askee runtime lists them)' : undefined
     const script = this.#isPython ? orUndefined(() => readFileSync(this.#job.program, 'utf8')) : undefined
-    const times = /\b(?:get|st_)[cm]time/.test(script ?? '')
-      ? 'all sent files have the same modification time in a task, so pass the times as arguments'
-      : undefined
-    const all = [...this.reports.describe(task), times, ...suggestions, versions, HELP].filter(
-      (one) => one !== undefined,
-    )
-    return `The cause is not known. To check: ${all.join('; ')}`
+    const guesses = this.#isPython ? [guessPythonCause({ names: script?.match(/\w+/g) ?? [] })] : []
+    return suggestChecks([...this.reports.describe(task), ...suggestions, ...guesses, HELP])
   }
 
   /** Returns undefined if this system cannot turn FMA off. */

@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs'
 import { parse } from 'node:path'
 import { AskeeError, errorText } from '@askee/core'
 import { z } from 'zod'
+import { FMA_CAUSE, guessPythonCause, suggestChecks } from '../comparison/causes.ts'
 import { formatNotice, type JobContext, type JobEvent } from '../events.ts'
 import { CommonFiles } from '../inputs/common-files.ts'
 import { withholdFromPackages } from '../inputs/private-files.ts'
@@ -44,6 +45,13 @@ const questionSchema = z.discriminatedUnion('type', [
     code: text,
     imports: texts,
     maySkip: z.boolean(),
+  }),
+  z.object({
+    type: z.literal('cause'),
+    names: texts,
+    isFma: z.boolean(),
+    isTiny: z.boolean(),
+    isTime: z.boolean(),
   }),
   z.object({ type: z.literal('store-snapshot'), path: text, saved: text }),
 ])
@@ -103,6 +111,8 @@ class PythonHelper {
         return withholdFromPackages(question.files, question.named, FUNCTION_WORDING)
       case 'paths':
         return this.#explain(question)
+      case 'cause':
+        return question.isFma ? `Likely cause: ${FMA_CAUSE}` : suggestChecks([guessPythonCause(question)])
       case 'find-snapshot':
         return this.#snapshots.find(question)
       case 'store-snapshot':

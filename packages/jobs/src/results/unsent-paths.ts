@@ -158,7 +158,7 @@ export class UnsentPaths {
   #explainMissed(reported: string, { input, itemFolders }: TaskFiles): string | undefined {
     if (reported === TASK_HOME) return undefined
     if (reported === this.#root)
-      return 'looked for the working directory by its absolute path, which a task lacks. Use a relative path'
+      return `looked for the folder ${this.#quote(reported)} by its absolute path, which a task lacks. Use the relative path`
     const name = toRelative(reported)
     const candidates = this.#locate(reported)
     const { translated, literal, inHome, above } = candidates
@@ -240,10 +240,12 @@ export class UnsentPaths {
     // A pattern that matches nothing here was written for the task's folder.
     if (moved === undefined || this.#listings.find(this.#root, pattern).next().done) return undefined
     const { files, quote } = this.#common.wording
-    const remedy = isWithin(moved.source, this.#root)
+    const [top = '', ...below] = moved.path.split('/')
+    const source = resolve(moved.source, ...below.map(() => '..'))
+    const remedy = isWithin(source, this.#root)
       ? `Name that file's folder in ${files} instead`
       : 'Move it below the working directory, or narrow the search'
-    return `listed its folder, where a task also has ${quote(moved.path)}, which is sent from ${this.#quote(moved.source)}. ${remedy}`
+    return `listed its folder, where a task also has ${quote(top)}, which is sent from ${this.#quote(source)}. ${remedy}`
   }
 
   /** Returns the paths in a local folder that match, but that no task has. Code counts only if the pattern may be meant for it. */

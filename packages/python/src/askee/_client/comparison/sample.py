@@ -15,6 +15,7 @@ failure. In each step, `judge` returns a verdict on the outcomes that it is give
 
 import contextlib
 import dataclasses
+import datetime
 import reprlib
 from collections.abc import Mapping
 from pathlib import Path
@@ -28,8 +29,8 @@ from ..._shipping.files import Files, named_paths
 from ..._shipping.load_record import describe_rewritten_packages
 from ..._shipping.shipment import Parcel
 from ..answers import printable, read_answers
+from ..helper import ask
 from ..runtime import CODE_FOLDER
-from .causes import suggest_checks
 from .difference import Difference, judge
 from .fork import Fork
 from .native_run import NativeRun, find_neighbors
@@ -39,10 +40,6 @@ from .verdict import NotComparable, Outcome, Verdict
 #: How a new process runs the calls: as the task did, with other seeds, or without fused multiply-add.
 _Variant = Literal["plain", "reseeded", "without-fma"]
 
-_FMA_CAUSE = (
-    "rounding by fused multiply-add (FMA) in this computer's math library. "
-    "Without FMA, your own Python agrees with the sandbox"
-)
 _UNSENT_CAUSE = (
     "a setting or variable in your process that Askee does not send: "
     "a new process agrees with the sandbox. Set it in an initializer"
@@ -188,25 +185,19 @@ class Sample:
 
     def _explain(self, result: Result, verdict: Verdict, difference: Difference) -> str:
         """Returns what follows the description of a difference, with a leading space. It may be empty."""
-        cause = self._find_cause(result, verdict)
-        if cause is not None:
-            return f" Likely cause: {cause}"
-        if _has_returned(result):
-            return f" {suggest_checks(difference, self._parcel.names, verdict.get('isTiny', False))}"
-        return ""
-
-    def _find_cause(self, result: Result, verdict: Verdict) -> str | None:
-        """Returns the cause of the verdict "different", if it is known. This may take another native run."""
         if result.index in self._comparison.unsent:
-            return self._comparison.unsent[result.index]
+            return f" Likely cause: {self._comparison.unsent[result.index]}"
         if verdict.get("isUnsent"):
-            return self._comparison.rewritten or _UNSENT_CAUSE
-        if self._agrees_without_fma(result, verdict):
-            return _FMA_CAUSE
+            return f" Likely cause: {self._comparison.rewritten or _UNSENT_CAUSE}"
         # The plain process exists, because only a verdict with a reseeded run can be "different".
         if result.index in self._new_processes["plain"].crashes:
-            return _CRASH_CAUSE
-        return None
+            return f" Likely cause: {_CRASH_CAUSE}"
+        is_fma = self._agrees_without_fma(result, verdict)
+        if not is_fma and not _has_returned(result):
+            return ""
+        names, is_tiny = list(self._parcel.names), verdict.get("isTiny", False)
+        is_time = isinstance(difference.native, (datetime.date, datetime.time))
+        return f" {ask('cause', names=names, isFma=is_fma, isTiny=is_tiny, isTime=is_time)}"
 
     def _agrees_without_fma(self, result: Result, verdict: Verdict) -> bool:
         if env := verdict.get("withoutFma"):
