@@ -63,13 +63,10 @@ class Snapshots(unittest.TestCase):
         self.assertEqual(tailoring.unlikely_packages(table, ["sklearn.svm"], ["plot"]), ["sympy"])
 
     def test_a_job_without_a_second_attempt_gets_what_its_modules_and_files_may_import(self):
-        table = {
-            "possible": {"scipy": ["sklearn"], "PIL": ["eval"], "sympy": ["sys.path"]},
-            "codeFile": r"\.py$",
-        }
-        self.assertEqual(
-            tailoring.unreachable_packages(table, ["sklearn.svm"], {"a.py": b"eval(path)"}, ["a.csv"]),
-            ["sympy"],
-        )
-        self.assertEqual(tailoring.unreachable_packages(table, ["sys", "path"], {}, []), ["scipy", "PIL"])
-        self.assertEqual(tailoring.unreachable_packages(table, [], {}, ["a.PY"]), [])
+        def omits(names, modules=None, files=()):
+            return {"scipy", "networkx"} & set(tailoring.unreachable_packages(names, modules or {}, files))
+
+        self.assertEqual(omits({"sklearn.svm"}, files=["a.csv"]), {"networkx"})
+        self.assertEqual(omits(set(), {"a.py": b"eval(text)"}), set())
+        self.assertEqual(omits({"sys", "path"}), set())
+        self.assertEqual(omits(set(), files=["a.PY"]), set())

@@ -161,7 +161,7 @@ function isPrivateInPackage(path: string, source: string): boolean {
   return isPrivate(below, source)
 }
 
-function listPaths(paths: readonly string[]): string {
+export function listPaths(paths: readonly string[]): string {
   const rest = paths.length > MAX_LISTED ? ` and ${paths.length - MAX_LISTED} more` : ''
   return escapeTerminalText(paths.slice(0, MAX_LISTED).join(', ')) + rest
 }

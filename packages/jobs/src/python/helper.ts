@@ -12,6 +12,7 @@ import { CommonFiles } from '../inputs/common-files.ts'
 import { withholdFromPackages } from '../inputs/private-files.ts'
 import { FUNCTION_WORDING } from '../inputs/wording.ts'
 import { UnsentPaths } from '../results/unsent-paths.ts'
+import { listUnreachablePackages } from './packages.ts'
 import { describeRuntime, findRuntime } from './runtime.ts'
 import { SnapshotCache } from './snapshots.ts'
 
@@ -53,6 +54,7 @@ const questionSchema = z.discriminatedUnion('type', [
     isTiny: z.boolean(),
     isTime: z.boolean(),
   }),
+  z.object({ type: z.literal('unreachable'), sources: z.array(z.string()), files: texts }),
   z.object({ type: z.literal('store-snapshot'), path: text, saved: text }),
 ])
 type Question = z.infer<typeof questionSchema>
@@ -113,6 +115,8 @@ class PythonHelper {
         return this.#explain(question)
       case 'cause':
         return question.isFma ? `Likely cause: ${FMA_CAUSE}` : suggestChecks([guessPythonCause(question)])
+      case 'unreachable':
+        return listUnreachablePackages(question.sources, question.files)
       case 'find-snapshot':
         return this.#snapshots.find(question)
       case 'store-snapshot':

@@ -4,7 +4,9 @@ import { escapeTerminalText } from '@askee/core/text'
 import { usageError } from '../errors.ts'
 import { type Emit, type JobContext, note, warning } from '../events.ts'
 import { tryStat } from '../inputs/files.ts'
+import { listPaths, withholdFromPackages } from '../inputs/private-files.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
+import { COMMAND_WORDING } from '../inputs/wording.ts'
 import { type AnalysisSetting, SourceAnalyzer } from './analysis.ts'
 import { type InstalledPackages, NEEDS, type PackageImport, selectPackages } from './installed.ts'
 import { NO_ADVICE, type PythonLimits } from './limits.ts'
@@ -15,8 +17,6 @@ const NAMED_PACKAGES = /^[ \t]*# askee: modules=(.*)/gm
 const EXCLUDED_PACKAGES = /^[ \t]*# askee: exclude_modules=(.*)/gm
 /** The folder of the script that runs a function's calls. The Python package has already chosen their packages. */
 const FUNCTION_FOLDER = '.askee'
-/** The most files that a message lists. */
-const MAX_LISTED = 10
 
 /** An import of a module that neither the runtime nor the script's folder has. */
 interface ForeignImport extends PackageImport {
@@ -179,23 +179,11 @@ function localModule(folder: string, name: string, isAvailable: boolean, emit: E
   if (!isPackage && tryStat(`${path}.py`) !== undefined) return [`${path}.py`]
   if (!isPackage && (isAvailable || tryStat(path)?.isDirectory() !== true)) return []
   const modules = [...walkFiles(path, name, emit)].filter(({ source }) => source.endsWith('.py'))
-  const { hidden = [], visible = [] } = Object.groupBy(modules, (file) =>
-    file.path.includes('/.') ? 'hidden' : 'visible',
-  )
-  if (hidden.length > 0) {
-    const paths = escapeTerminalText(
-      hidden
-        .map((file) => file.path)
-        .slice(0, MAX_LISTED)
-        .join(', '),
-    )
-    const rest = hidden.length > MAX_LISTED ? ` and ${hidden.length - MAX_LISTED} more` : ''
-    emit(
-      note(
-        'sent-packages',
-        `These hidden files are withheld: ${paths}${rest}. To send one, name it with --files`,
-      ),
-    )
+  const paths = modules.map(({ path, source }) => [path, source] as const)
+  const { withheld } = withholdFromPackages(paths, [], COMMAND_WORDING)
+  if (withheld.length > 0) {
+    const text = `These hidden files are withheld: ${listPaths(withheld)}. To send one, name it with --files`
+    emit(note('sent-packages', text))
   }
-  return visible.map(({ source }) => source)
+  return modules.flatMap(({ path, source }) => (withheld.includes(path) ? [] : source))
 }

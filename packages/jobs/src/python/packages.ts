@@ -1,6 +1,6 @@
 /**
  * Which of the default runtime's large packages a job needs: docs/internals/execution.md, "Omitted packages".
- * The Python package reads this table from `askee runtime --json`.
+ * The Python package gets this table with the runtime's description.
  */
 import { OMITTED_PACKAGE_EXIT_CODE } from './archive.ts'
 
@@ -65,7 +65,7 @@ interface OmittablePackages {
   readonly possible: WordsByPackage
   /** For other jobs. A gap here costs a second attempt, never a result. */
   readonly likely: WordsByPackage
-  /** A case-insensitive pattern for the names of files that may import anything. */
+  /** A case-insensitive pattern for the names of files that may import anything. A Python package of 0.7.0 reads it. */
   readonly codeFile: string
   readonly exitCode: number
   /** A Python package of 0.7.0 reads it. */
@@ -102,7 +102,7 @@ export function usesSmallRuntime(omitted: readonly string[]): boolean {
 }
 
 /**
- * Returns the packages that a script cannot import.
+ * Returns the packages that a script or function cannot import.
  * @param sources the text of the script and its modules. Strings and comments count too, because a library may import by name
  * @param files the paths of all other files that its tasks have
  */

@@ -129,7 +129,7 @@ it.runIf(hasPython)('WSM-12 an excluded package is not sent', async () => {
 })
 
 it.runIf(hasPython)("WSM-12 the hidden files of a script's own package are withheld", async () => {
-  write({ 'q.py': 'import own', 'own/__init__.py': '', 'own/.old/keys.py': '' })
+  write({ 'q.py': 'import own', 'own/__init__.py': '', 'own/.old/keys.py': 'KEY = 1' })
   expect(await plan('q.py')).toEqual({
     sent: ['q.py', 'own/__init__.py'],
     messages: [expect.stringContaining('own/.old/keys.py')],

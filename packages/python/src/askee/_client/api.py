@@ -155,10 +155,6 @@ class OmittablePackages(TypedDict):
 
     #: For each package, the words in a job's code that make an import of it likely.
     likely: dict[str, list[str]]
-    #: For each package, the dotted names without which a job cannot import it.
-    possible: dict[str, list[str]]
-    #: A regular expression for the paths of files that may contain code.
-    codeFile: str
     #: The exit code of a task that has imported an omitted package.
     exitCode: int
 

@@ -2,7 +2,7 @@
 Chooses the packages and the initial memory of the default runtime for a job.
 
 Volunteers must download the runtime's library, so a job omits the packages that it should not need. There
-are two ways to choose them, both from a table that the `askee` command provides:
+are two ways to choose them, both from the table in packages/jobs/src/python/packages.ts:
 
 - `unlikely_packages` guesses. If a task then imports an omitted package, this process sends it again with
   the whole library.
@@ -12,12 +12,12 @@ are two ways to choose them, both from a table that the `askee` command provides
 the same options, and repeats a task by itself if it needs more.
 """
 
-import re
 import threading
 from collections.abc import Iterable
 
 from .._shipping.files import Files
 from .api import OmittablePackages
+from .helper import ask
 from .snapshot import added_memory, read_content
 
 #: With a larger snapshot of its imports, a task outgrows the default initial memory of 128 MiB, of which the
@@ -39,36 +39,20 @@ def unlikely_packages(table: OmittablePackages, imports: Iterable[str], names: I
     return [package for package, hints in table["likely"].items() if used.isdisjoint(hints)]
 
 
-def unreachable_packages(
-    table: OmittablePackages, names: Iterable[str], modules: Files, files: Iterable[str]
-) -> list[str]:
+def unreachable_packages(names: set[str], modules: Files, files: Iterable[str]) -> list[str]:
     """
     Returns the packages that a job cannot import. The choice does not depend on earlier jobs.
-
-    The job's code is searched for words. `table["possible"]` lists the dotted names that can lead to an
-    import of each package. The package is unreachable if the code mentions none of those names.
 
     :param names: the job's imports, and the words in its pickled code
     :param modules: the files of the modules that the job sends
     :param files: the paths of the job's other files
     """
-    sources = {path: file for path, file in modules.items() if path.endswith(".py")}
-    other_paths = [*files, *(path for path in modules if path not in sources)]
-    has_unsearched_code = any(re.search(table["codeFile"], path, re.IGNORECASE) for path in other_paths)
-    if has_unsearched_code:
-        # Code outside `sources`, as in `files=["helper.py"]`, may import any package, so none is omitted.
-        return []
-    texts = [*names, *(read_content(file).decode(errors="replace") for file in sources.values())]
-    words = {word for text in texts for word in re.findall(r"\w+", text)}
-
-    def is_mentioned(dotted_name: str) -> bool:
-        # The parts may occur separately: `from scipy import stats` mentions `scipy.stats`.
-        return words.issuperset(dotted_name.split("."))
-
-    unreachable = []
-    for package, names_that_import_it in table["possible"].items():
-        if not any(map(is_mentioned, names_that_import_it)):
-            unreachable.append(package)
+    sources = [read_content(file) for path, file in modules.items() if path.endswith(".py")]
+    # Pickled code has the two parts of `sys.path` as separate names.
+    words = [*names, "sys.path"] if {"sys", "path"} <= {*names, *_top_level_names(names)} else names
+    others = [*files, *(path for path in modules if not path.endswith(".py"))]
+    texts = [" ".join(words), *(source.decode(errors="replace") for source in sources)]
+    unreachable: list[str] = ask("unreachable", sources=texts, files=others)
     return unreachable
 
 

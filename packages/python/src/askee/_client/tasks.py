@@ -75,7 +75,7 @@ class Tasks:
             return unlikely_packages(table, modules.imports, self.names)
         # A job with a key may have to finish without this process, so a wrong guess could not be corrected.
         files = [*self.files, *map(str, self.shipment.item_files)]
-        return unreachable_packages(table, modules.imports | self.names, modules.files, files)
+        return unreachable_packages(modules.imports | self.names, modules.files, files)
 
     def run_locally(self, batch: Batch) -> LocalRun:
         omitted = self.omittable_packages()
