@@ -12,7 +12,7 @@ import {
 } from '@askee/client'
 import { type ConsentLimitValues, INVITATION_LIMITS } from '@askee/consent/terms'
 import { concat, digestOf, parse, utf8 } from '@askee/core'
-import { planRun, submitRun } from '@askee/jobs'
+import { planRun, Runs } from '@askee/jobs'
 import { z } from 'zod'
 
 /** Encodes one record of a WASI program's output, such as a piece of standard output or the exit code. */
@@ -202,15 +202,15 @@ export class MockAgent {
     }
   }
 
-  #run(route: string | undefined, body: Buffer): unknown {
+  /** Serves the real engine, with an index in which it finds no earlier calls. */
+  async #run(route: string | undefined, body: Buffer): Promise<unknown> {
     const client = createControlClient(this.#socket)
     const read = <T>(schema?: z.ZodType<T>): T => parse(JSON.parse(body.toString()), schema as z.ZodType<T>)
-    if (route === 'plan') return planRun(client, read(ROUTES.planRun.body))
-    return submitRun(
-      client,
-      async (digest) => this.#blocks.get(digest) as Buffer,
-      read(ROUTES.submitRun.body),
-    )
+    const recent = this.version === '0.6.0' ? {} : { peers: 0, notes: [] }
+    if (route === 'plan') return { ...(await planRun(client, read(ROUTES.planRun.body))), ...recent }
+    const calls = { find: () => [], describe: () => undefined, lastSequence: () => 0 }
+    const runs = new Runs(client, { calls }, async (digest) => this.#blocks.get(digest) as Buffer)
+    return route === 'join' ? runs.join(read(ROUTES.joinRun.body)) : runs.submit(read(ROUTES.submitRun.body))
   }
 
   #invitations(): unknown[] {

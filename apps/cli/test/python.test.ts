@@ -1,12 +1,12 @@
-import { execFile, spawnSync } from 'node:child_process'
+import { execFile, spawn, spawnSync } from 'node:child_process'
 import { cpSync } from 'node:fs'
-import { homedir } from 'node:os'
+import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { AGENT_LOG_FILE, AGENT_PROCESS_FILE, type AgentProcessRecord, inspectProcess } from '@askee/client'
-import { toolchainCachePath } from '@askee/toolchain/cache'
-import { describe, expect, it, vi } from 'vitest'
+import { AGENT_PROCESS_FILE, type AgentProcessRecord, inspectProcess } from '@askee/client'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { ASKEE_BIN_PATH } from '../../../test/fixtures/askee.ts'
 import { buildOnce } from '../../../test/fixtures/build-once.ts'
 import { discoverPythonTests } from '../../../test/fixtures/python-tests.ts'
 import { encodeProgramOutput } from './mock-agent.ts'
@@ -27,7 +27,12 @@ const PYTHONPATH = buildOnce('python-package', (folder) => {
 })
 
 async function python(cwd: string, code: string): Promise<string[]> {
-  const env = { PATH: process.env.PATH, PYTHONPATH, ASKEE_CACHE: join(cwd, 'cache') }
+  const env = {
+    PATH: process.env.PATH,
+    PYTHONPATH,
+    ASKEE_CACHE: join(cwd, 'cache'),
+    ASKEE_COMMAND: ASKEE_BIN_PATH,
+  }
   const { stdout } = await promisify(execFile)('python3', ['-B', '-c', `import askee, pathlib\n${code}`], {
     cwd,
     env,
@@ -74,14 +79,12 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     expect(agent.requests).toHaveLength(2)
   })
 
-  it('OPS-7 refuses an agent older than 0.7.0, and sends nothing', async () => {
+  it('OPS-7 refuses an agent that is older than the package, and sends nothing', async () => {
     const { at, agent } = await createResearcherFixture()
     agent.version = '0.6.0'
     const code = `try: askee.map("p.wasm", ["1"], data=".")
 except askee.AskeeError as error: print(error.code, error)`
-    expect(await python(at('.'), code)).toEqual([
-      expect.stringMatching(/^askee\/older-agent .*Askee 0\.6\.0.*Update Askee/),
-    ])
+    expect(await python(at('.'), code)).toEqual([expect.stringMatching(/^askee\/older-agent .*Update Askee/)])
     expect(agent.requests).toEqual([])
   })
 
@@ -104,82 +107,32 @@ askee.map(${what}, inputs=["${input}"], data=".", idempotency_key="${key}")`
     expect(counts).toEqual([1, 1, 2, 3])
   })
 
-  it("CMP-24 sends only a program's new and failed inputs when the script runs again", async () => {
-    const { at, agent } = await createResearcherFixture()
-    const run = (inputs: string) =>
-      python(
-        at('.'),
-        `print(sorted((one.index, one.input, one.text) for one in askee.map("p.wasm", ${inputs}, data=".") if not one.error))`,
-      )
-    agent.answer = (stdin) => ({
-      output: encodeProgramOutput(stdin, Number(agent.requests.length < 3 && stdin === 'b')),
-    })
-    await run('["a", "b"]')
-    expect(await run('["c", "b", "a"]')).toEqual(["[(0, 'c', 'c'), (1, 'b', 'b'), (2, 'a', 'a')]"])
-    expect(agent.requests.slice(1)).toMatchObject(
-      ['0', '1'].map((name) => ({ taskNames: [name], job: { id: '0'.repeat(64) } })),
-    )
-  })
-
-  it('OPS-9 reports a suspended, a starting and a dead agent', async () => {
-    const { at } = await createResearcherFixture()
-    const code = `import json, os, signal, socket, subprocess
-from askee import _agent
-from askee._client import process as _process
-def report(name, phase):
-    pathlib.Path("agent-process.json").write_text(json.dumps({"pid": agent.pid, "identity": identity, "phase": phase}))
-    try:
-        _agent.Agent(pathlib.Path(name)).ask("GET", "/v1/status")
-    except askee.AskeeError as error:
-        print(error.code, error)
-silent = socket.socket(socket.AF_UNIX)
-silent.bind("silent.sock")
-silent.listen()
-with subprocess.Popen("cat", stdin=subprocess.PIPE) as agent:
-    identity = _process._inspect(agent.pid)[1]
-    report("none.sock", "starting")
-    agent.send_signal(signal.SIGSTOP)
-    report("silent.sock", "running")
-    agent.kill()
-report("none.sock", "running")`
-    expect(await python(at('.'), code)).toEqual(
-      [/unreachable.*still starting/, /no-answer.*kill -CONT/, /unreachable.*crashed/].map((pattern) =>
-        expect.stringMatching(pattern),
-      ),
-    )
-  })
-
-  it("OPS-9 agrees with the command on the cache's folder and the record of the agent's process", async () => {
+  it('OPS-9 reports a suspended, a starting and a dead agent, as the command explains them', async () => {
     const { at, write } = await createResearcherFixture()
-    const running: Required<AgentProcessRecord> = {
-      pid: process.pid,
-      identity: inspectProcess(process.pid)?.identity,
-      phase: 'running',
-      command: 'serve',
-      directory: at('gone'),
-      control: 'other.sock',
-      programs: [at('removed.js')],
-      hasLog: true,
+    const agent = spawn('cat')
+    onTestFinished(() => void agent.kill('SIGKILL'))
+    write('silent/empty', '')
+    const silent = createServer().listen(at('silent/control.sock'))
+    onTestFinished(() => void silent.close())
+    const pid = agent.pid as number
+    const record = {
+      pid,
+      identity: inspectProcess(pid)?.identity,
+      command: 'agent',
+      programs: [],
+      hasLog: false,
     }
-    const dead = { ...running, identity: 'another process' }
-    const records = { running, moved: dead, crashed: { ...dead, directory: at('crashed') } }
-    for (const [name, record] of Object.entries(records))
-      write(`${name}/${AGENT_PROCESS_FILE}`, JSON.stringify(record))
-    const code = `import os
-from askee._client.resume import ledger as _ledger
-from askee._client import process as _process
-os.environ.update(ASKEE_CACHE="", HOME=${JSON.stringify(homedir())})
-print(_ledger._cache_folder())
-print(_process.explain_move(pathlib.Path("running")))
-for name in ("running", "moved", "crashed"):
-    print(_process.explain_absence(pathlib.Path(name)))`
-    expect(await python(at('.'), code)).toEqual([
-      toolchainCachePath({}),
-      expect.stringMatching(/installation was moved.*askee serve/),
-      expect.stringContaining("control='other.sock'"),
-      expect.stringContaining(`moved from ${at('gone')}`),
-      expect.stringContaining(join('crashed', AGENT_LOG_FILE)),
-    ])
+    const report = async (folder: string, fields: Partial<AgentProcessRecord>) => {
+      write(`${folder}/${AGENT_PROCESS_FILE}`, JSON.stringify({ ...record, phase: 'running', ...fields }))
+      const code = `askee._agent._PROBE_AFTER = 0.1
+try: askee.map("p.wasm", ["1"], data="${folder}")
+except askee.AskeeError as error: print(error.code, error)`
+      return (await python(at('.'), code)).join(' ')
+    }
+    expect(await report('none', { phase: 'starting' })).toMatch(/unreachable.*still starting/)
+    expect(await report('none', { identity: 'another process' })).toMatch(/unreachable.*crashed/)
+    agent.kill('SIGSTOP')
+    expect(await report('silent', {})).toMatch(/no-answer.*kill -CONT/)
   })
 
   it('CMP-9 tells how to cancel a campaign that outlives the script', async () => {

@@ -1,6 +1,7 @@
+import { mergeJobConfidence } from '@askee/jobs'
 import { describe, expect, it } from 'vitest'
 import type { EndedPart } from '../src/commands/jobs/job-results.ts'
-import { isContinuedPythonJob, mergeJobConfidence, mergeParts } from '../src/commands/jobs/whole-job.ts'
+import { isContinuedPythonJob, mergeParts } from '../src/commands/jobs/whole-job.ts'
 
 /** @param names null for a replaced task */
 function createPart(names: readonly (string | null)[], isRefereed: boolean): EndedPart {

@@ -1,4 +1,4 @@
-/** The record of an agent's process, from which a client learns why the agent does not answer. `_client/process.py` reads it too. */
+/** The record of an agent's process, from which a client learns why the agent does not answer. */
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { findOtherLockHost, orUndefined, shellQuote } from '@askee/core'

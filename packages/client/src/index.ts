@@ -17,6 +17,7 @@ export {
   type AgentProcessRecord,
   explainAbsence,
   explainDeath,
+  explainMove,
   explainSilence,
   findAgentProcess,
   formatKillCommand,

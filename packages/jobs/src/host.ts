@@ -23,6 +23,7 @@ export type JobHost = Pick<
   | 'annotateCampaign'
   | 'campaigns'
   | 'cancelled'
+  | 'copyCampaign'
   | 'jobWaits'
   | 'scheduleCampaign'
   // Results.

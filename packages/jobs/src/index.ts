@@ -40,6 +40,7 @@ export { reportVolunteerWarnings } from './campaign/volunteer-warnings.ts'
 export { formatWhyHint, listObstacleNotices, listWaitNotices, WaitReporter } from './campaign/wait-notices.ts'
 export { describeWaits } from './campaign/wait-reasons.ts'
 export { compareValues } from './comparison/values.ts'
+export { Runs } from './continuation/runs.ts'
 export { createUnreadableFileError } from './errors.ts'
 export {
   type AwaitedCampaigns,
@@ -82,6 +83,7 @@ export {
   type InterpreterRuntime,
   listRuntimeContents,
 } from './python/runtime.ts'
+export { loadJobConfidence, mergeJobConfidence } from './results/confidence.ts'
 export {
   fetchJobResults,
   type JobPart,
@@ -96,4 +98,5 @@ export { RunRecord } from './results/record.ts'
 export { writeTable } from './results/table.ts'
 export { SYSTEM_COMPONENTS, withExecutor } from './run/executor.ts'
 export { runJobLocally, runJobOnMesh } from './run/job.ts'
-export { planRun, submitRun } from './run/submission.ts'
+export { planRun } from './run/submission.ts'
+export { reportToWaitingUser } from './run/waiting-report.ts'

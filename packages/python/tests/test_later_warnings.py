@@ -2,18 +2,9 @@
 
 from support.runs import ScriptRuns
 
-#: The agent has audited every result.
+#: The fake agent's summary is the doubt that the client has reported.
 PRELUDE = """
     import warnings
-    def route(segments, body, route=agent.route):
-        response = route(segments, body)
-        if segments[-1] != "overview":
-            return response
-        count = len(response["tasks"])
-        figures = dict(results=count, audited=count, refereed=count, refereeBudget=count, corrected=[])
-        figures.update(lies=0, recomputed=0, wrongAtMost=0, summary="no wrong result can remain")
-        return {**response, "confidence": figures}
-    agent.route = route
 
     def has(name):
         return os.path.exists(name)
@@ -35,23 +26,22 @@ class LaterFetch(ScriptRuns):
         for step in (SEND, FETCH):
             warning, summary = self.script(PRELUDE, step)
             self.assertRegex(warning, "may be wrong: the function looked for 'data'.*was not sent")
-            self.assertRegex(summary, "^1 of 1 result audited.*results may still be wrong")
-            self.assertNotIn("can remain", summary)
+            self.assertRegex(summary, "^warnings")
 
     def test_it_is_silent_about_a_path_that_the_researcher_lacks_too(self):
         self.script(PRELUDE, SEND)
-        self.assertEqual(self.script(PRELUDE, FETCH), ["", "no wrong result can remain"])
+        self.assertEqual(self.script(PRELUDE, FETCH), ["", ""])
         self.assertNotIn("data", self.notices())
 
     def test_it_lists_the_missed_paths_if_the_first_run_did_not_wait(self):
         self.script(PRELUDE, "run(has, ['data'], name='later'); print(0)")
         _, summary = self.script(PRELUDE, FETCH)
         self.assertRegex(self.notices(), "looked in vain for 'data'.*not checked")
-        self.assertNotIn("can remain", summary)
+        self.assertEqual(summary, "warnings")
 
     def test_a_job_without_a_success_gets_no_bound(self):
         for step in ("show(lambda: run(lambda n: 1 / n, [0], name='later'))", FETCH):
-            self.assertRegex(self.script(PRELUDE, step)[1], "recomputed. No result is a success")
+            self.assertRegex(self.script(PRELUDE, step)[1], "^no-success")
 
     def test_it_lists_the_paths_that_a_script_has_missed(self):
         script = """

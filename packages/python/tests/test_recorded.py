@@ -97,8 +97,7 @@ class RecordedTest(unittest.TestCase):
     def test_a_job_comes_before_a_path_of_the_same_name(self) -> None:
         campaign = {"id": "a" * 64, "purpose": self.path}
         with mock.patch.object(stored, "Agent") as agent, mock.patch.object(stored, "_read_tasks") as read:
-            agent.return_value.ask.return_value = [campaign]
-            read.return_value = (mock.MagicMock(), [("a.txt", askee.Result(0, None, b"of the job"))])
-            read.return_value[0]._agent.ask.return_value = {"tasks": [{"result": {}}]}
+            agent.return_value.ask.side_effect = [[campaign], {"confidence": None}]
+            read.return_value = [("a.txt", askee.Result(0, None, b"of the job"), {})]
             self.assertEqual(askee.results(self.path, data=self.path).values(), [b"of the job"])
         self.command.assert_not_called()

@@ -1,5 +1,6 @@
 export type * from './api/admission.ts'
 export type * from './api/attribution.ts'
+export type * from './api/calls.ts'
 export type * from './api/campaign.ts'
 export type * from './api/evidence.ts'
 export type * from './api/history.ts'

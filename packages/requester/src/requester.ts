@@ -15,6 +15,7 @@ import { isPrivate, modeOf } from './admission/campaign-access.ts'
 import { AdmissionRegistry } from './admission/registry.ts'
 import type {
   Attributions,
+  CallIndex,
   CampaignAnnotation,
   CampaignChange,
   CampaignEvent,
@@ -110,6 +111,10 @@ class JournalingRequester implements Requester {
     return this.#started().ctx.attributions
   }
 
+  get calls(): CallIndex {
+    return this.#started().journal.calls
+  }
+
   get history(): RequesterHistory {
     return this.#started().ctx.history
   }
@@ -192,21 +197,19 @@ class JournalingRequester implements Requester {
     return this.#campaigns.createOnce(request.idempotencyKey, () => this.#create(request))
   }
 
-  async #create({ idempotencyKey, taskNames, ...request }: CampaignRequest): Promise<CampaignId> {
+  async #create(request: CampaignRequest): Promise<CampaignId> {
     const services = this.#started()
     const { journal, queue } = services
-    assertOneNamePerTask(taskNames, request.inputs.length)
+    assertOneNamePerTask(request.taskNames, request.inputs.length)
     this.admission.assertUsable(request.admission)
     // An empty journal is cheap to convert to the format that can shrink.
     if (this.#components.quota && journal.usedBytes() === 0) await this.#runCooperatively(journal.purge([]))
     const draft = await prepareCampaign(this.#components, request, this.#init, this.#validations)
     const { signed, submitted, inputs, chunks, unpin } = draft
-    const { id } = signed
     let replaced: readonly CampaignId[]
     try {
-      const stored = await storeCampaign(services, draft, { ...request, idempotencyKey, taskNames })
-      const { state } = stored
-      replaced = stored.replaced
+      const { state, replaced: earlier } = await storeCampaign(services, draft, request)
+      replaced = earlier
       const about = { signed, inputs, submitted, state, routes: this.#routes.open(signed.manifest.kind) }
       this.#open({ ...createCampaign(about, this.#init.silence), chunks, unpin })
     } catch (error) {
@@ -214,7 +217,7 @@ class JournalingRequester implements Requester {
       throw error
     }
     for (const one of replaced) await queue.refresh(one)
-    return id
+    return signed.id
   }
 
   list(only?: CampaignSelection): readonly CampaignSummary[] {
@@ -249,11 +252,8 @@ class JournalingRequester implements Requester {
   }
 
   async delete(ids: readonly CampaignId[], force = false): Promise<void> {
-    await deleteCampaigns(
-      this.#started().ctx,
-      ids.map((id) => this.find(id)),
-      force,
-    )
+    const found = ids.map((id) => this.find(id))
+    await deleteCampaigns(this.#started().ctx, found, force)
     this.#reserveStorage()
   }
 

@@ -131,10 +131,8 @@ describe.skipIf(releasedVersionSkipReason() !== undefined)('after an update from
     expect(stderr).not.toContain('another program')
   })
 
-  it("WSM-13 a function's job stays readable, and its script says why it starts a new one", async () => {
-    const { stdout, stderr } = await run(ASKEE_BIN_PATH, 'python3', 'function.py', '4')
-    const secondRun = JSON.parse(stdout)
-    expect(stderr).toContain('had 32 bits in a task')
+  it("WSM-13 a function's job stays readable, and its script starts a new one", async () => {
+    const secondRun = await runFunction(ASKEE_BIN_PATH, 4)
     expect(secondRun.id).not.toBe(firstRun.id)
     const repeat = async () => expect(await runFunction(ASKEE_BIN_PATH, 4)).toEqual(secondRun)
     expect(await countSentTasks(repeat)).toBe(0)

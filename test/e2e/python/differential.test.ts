@@ -1,9 +1,8 @@
 /** Runs generated programs natively and on volunteers, with edits between the runs. docs/internals/testing.md explains it. */
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs'
+import { cpSync } from 'node:fs'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { chooseCaseCount } from '@askee/core/testing'
-import { toolchainCachePath } from '@askee/toolchain/cache'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { raiseNestedSandboxPriority } from '../../../packages/sandbox/test/support/sandbox-priority.ts'
 import {
@@ -37,15 +36,6 @@ describe('generated programs', () => {
   let installation: Installation
   let stopRaising: (() => void) | undefined
 
-  /** Returns a cache that has the usual downloads, but no jobs of other runs. */
-  function createCache(): string {
-    const cache = join(mesh.directory, 'cache')
-    mkdirSync(cache)
-    for (const name of readdirSync(toolchainCachePath()).filter((name) => name !== 'python-jobs'))
-      symlinkSync(join(toolchainCachePath(), name), join(cache, name))
-    return cache
-  }
-
   beforeAll(async () => {
     const command = join(CHECKOUT, 'apps/cli/bin/askee.js')
     execFileSync(process.execPath, [command, 'runtime'], { stdio: 'pipe' })
@@ -55,7 +45,6 @@ describe('generated programs', () => {
     const env = {
       ...process.env,
       PATH: dirname(python) + delimiter + process.env.PATH,
-      ASKEE_CACHE: createCache(),
       // Python would take a module that is edited within a second for unchanged.
       PYTHONDONTWRITEBYTECODE: '1',
     }

@@ -104,6 +104,10 @@ export const campaignSubmissionSchema = z.strictObject({
   job: jobLabelsSchema.optional(),
   ...campaignScheduleSchema.shape,
   taskNames: taskNamesSchema.exactOptional(),
+  /** What `POST /v1/runs` stores, so that a later run finds the tasks' calls. */
+  calls: z
+    .strictObject({ run: z.string(), keys: z.array(z.string()), description: z.string() })
+    .exactOptional(),
   /** Makes the request safe to repeat: all requests with one key return the first one's campaign, whatever their other fields. */
   idempotencyKey: z.string().min(1).max(255).exactOptional(),
 })
@@ -181,7 +185,7 @@ export const taskSchema = z.object({
 })
 
 /** How thoroughly a campaign's results were verified. */
-const confidenceSchema = z.object({
+export const confidenceSchema = z.object({
   results: z.number().int(),
   /** The number of results that were chosen at random and recomputed. */
   audited: z.number().int(),

@@ -28,8 +28,13 @@ export const jobLabelsSchema = z.object({
   unsent: z.int().min(0).exactOptional(),
   /** The id of the first job in a series: jobs that one script has sent with overlapping lists of items. */
   series: hexDigestSchema.exactOptional(),
-  /** When a run of the script last began or continued the job, in milliseconds since 1970 by the client's clock. */
+  /** When a run of the script last began or continued the job, in milliseconds since 1970. */
   lastRun: z.int().min(0).exactOptional(),
+  /** In a job's first campaign: the run that last began or continued the job, and the path of its script. */
+  run: z.string().max(MAX_CAMPAIGN_NAME_LENGTH).exactOptional(),
+  script: z.string().max(MAX_PATH_LENGTH).exactOptional(),
+  /** Set once a script has received the results, if `some` or `all` of its values depend on the date. */
+  receivedDates: z.enum(['some', 'all']).exactOptional(),
   /** The client's warnings about paths that tasks lacked although it has them. Absent if it has looked up no path. */
   unsentPaths: z.array(z.string().max(MAX_PATH_LENGTH)).max(10).exactOptional(),
 })

@@ -11,7 +11,7 @@ import { decodePythonValue, formatPythonValue } from './values.ts'
 
 const ANSWER_FILE = '.askee-answer'
 /** The exit code of a task in which a call raised an exception. */
-const CALL_RAISED = 70
+export const CALL_RAISED = 70
 /** The path of a file that one call created: see `_guest/files.py`. */
 const CALL_FILE = /^\.askee-calls\/(?<callIndex>\d+)\/(?<name>.+)$/s
 /** Keeps the encoded value if its JSON is incomplete, because the folder may become the only copy. */

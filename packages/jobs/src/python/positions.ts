@@ -1,15 +1,41 @@
 /**
- * Reads the task names of `_client/positions.py`, which say which items a task of a function has. `4` has the
- * items from position 4 on. Any other name lists runs, such as `0-2,x3,9`, where `x3` is three unused answers.
+ * Task names that say which items a task of a function has. `4` has the items from position 4 on. Any other name lists
+ * runs, such as `0-2,x3,9`, where `x3` is three unused answers. `_client/positions.py` reads these names too.
  */
 
+export const MAX_NAME_LENGTH = 32_768
 const RUN = /^(?:x\d{1,7}|\d{1,8}(?:-\d{1,8})?)$/
 
 /** An item's position in its job. Null stands for an answer that the job no longer uses. */
-type Position = number | null
+export type Position = number | null
 
 export function isPositionsName(taskName: string): boolean {
   return taskName.split(',').every((run) => RUN.test(run))
+}
+
+/** Returns the name of a task, or null for a task that the job no longer uses. */
+export function formatPositions(positions: readonly Position[]): string | null {
+  if (positions.every((position) => position === null)) return null
+  const [first = null] = positions
+  if (first !== null && positions.every((position, offset) => position === first + offset))
+    return String(first)
+  const runs: Position[][] = []
+  for (const position of positions) {
+    const run = runs.at(-1)
+    if (run !== undefined && areAdjacent(run.at(-1) ?? null, position)) run.push(position)
+    else runs.push([position])
+  }
+  return runs.map(formatRun).join(',')
+}
+
+/** No position occurs twice, so a run cannot change its direction. */
+function areAdjacent(a: Position, b: Position): boolean {
+  return a === null || b === null ? a === b : Math.abs(a - b) === 1
+}
+
+function formatRun(run: readonly Position[]): string {
+  if (run[0] === null) return `x${run.length}`
+  return run.length === 1 ? String(run[0]) : `${run[0]}-${run.at(-1)}`
 }
 
 /**

@@ -1,6 +1,13 @@
 /** Runs that a client in another language describes through the control API. The agent calls these functions for it. */
 import { createHash } from 'node:crypto'
-import type { Phrase, RunPlanView, RunSettings, RunSubmission, SubmittedRunView } from '@askee/client'
+import type {
+  CampaignSubmission,
+  Phrase,
+  RunPlanView,
+  RunSettings,
+  RunSubmission,
+  SubmittedRunView,
+} from '@askee/client'
 import { AskeeError, getOrInsert, systemTimers } from '@askee/core'
 import { formatDuration, parseDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
@@ -30,7 +37,7 @@ import { option, phrase, withFlags } from '../phrase.ts'
 /** How many inputs are encoded before the agent's other work gets a turn. */
 const INPUTS_PER_TURN = 500
 
-type ReadBlock = (digest: string) => Promise<Uint8Array>
+export type ReadBlock = (digest: string) => Promise<Uint8Array>
 type Task = RunSubmission['tasks'][number]
 type Resolved = Pick<CampaignDraft, 'work' | 'options'>
 
@@ -52,11 +59,15 @@ export function planRun(client: JobHost, settings: RunSettings): Promise<RunPlan
   })
 }
 
-/** @throws AskeeError those of {@link planRun}, `job/too-many-inputs`, `job/input`, `wasm/*` */
+/**
+ * @param stored what a job that can be continued stores with the campaign
+ * @throws AskeeError those of {@link planRun}, `job/too-many-inputs`, `job/input`, `wasm/*`
+ */
 export function submitRun(
   client: JobHost,
   readBlock: ReadBlock,
   run: RunSubmission,
+  stored: Pick<CampaignSubmission, 'calls' | 'job'> = {},
 ): Promise<SubmittedRunView> {
   return withApiErrors(async () => {
     if (run.tasks.length > MAX_CAMPAIGN_TASKS)
@@ -70,7 +81,8 @@ export function submitRun(
       if (event.type === 'note') notes.push(event.phrase ?? [event.message])
       if (event.type === 'warning') warnings.push(event.message)
     }
-    const { job, taskNames, idempotencyKey } = run
+    const { taskNames, idempotencyKey } = run
+    const job = { ...run.job, ...stored.job }
     const status = await client.status(undefined, 0)
     const resolved = await resolve(client, run.options)
     const planned = {
@@ -82,14 +94,14 @@ export function submitRun(
     const { work, limits, options, kind } = plan
     assertWithinInvitationLimits(work, limits)
     const inputs = await encodeInputs(run, kind, readBlock)
-    const part = { job: { ...job, format: kind }, ...(taskNames && { taskNames }) }
+    const part = { ...stored, job: { ...job, format: kind }, ...(taskNames && { taskNames }) }
     const program = run.label ?? run.args[0]
     const id = await submitCampaign(client, { ...plan, program }, inputs, emit, {
       status,
       idempotencyKey,
       part,
       // A job gets one estimate, however many rounds or retries it has.
-      estimated: job?.id === undefined ? inputs : [],
+      estimated: job.id === undefined ? inputs : [],
     })
     const advice = listAdvice({ limits, invited: work.invited })
     return {

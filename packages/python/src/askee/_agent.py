@@ -14,38 +14,87 @@ import stat
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from ._client.process import explain_absence, explain_move, explain_silence, find_agent
+from ._client.command import run_askee
 from ._errors import AskeeError, with_keywords
 
 _LOG = logging.getLogger("askee")
-#: Seconds of silence before the agent is probed, before the user is warned, and before a client's first request fails.
-_PROBE_AFTER, _WARN_AFTER, _FAIL_AFTER = 3, 15, 55
+#: Seconds of silence before the agent is probed, and before a first request fails if there is no `askee` command to ask.
+_PROBE_AFTER, _FAIL_AFTER = 3, 55
+#: How long to wait for the agent to come back, which is enough for an upgrade or a reboot.
+_RESTART_SECONDS = 300
+_POLL_SECONDS = 0.5
+#: A request may itself be what breaks the connection or the agent.
+_MAX_ATTEMPTS = 5
+_GONE = ("client/cut", "client/unreachable")
+
+#: The sockets of the agents that have answered this process. Only those are waited for.
+_answered: set[Path] = set()
+#: The sockets whose silence or absence the user was told about, until they answer again.
+_reported: set[Path] = set()
+#: Keeps an executor's threads from starting the command at once.
+_diagnosing = threading.Lock()
 
 
 class Agent:
+    """Its requests wait for an agent that restarts, and are then repeated. Jobs survive a restart."""
+
     def __init__(self, control: Path) -> None:
         self.control = control
-        self._has_answered = False
-        self._is_reported = False
 
     def ask(self, method: str, path: str, body: Any = None) -> Any:
         """Sends a request and returns its parsed JSON response. A body that is not bytes is sent as JSON."""
-        answer = self.read(method, path, body)
-        return json.loads(answer) if answer else None
+        return json.loads(self.read(method, path, body) or "null")
+
+    def ask_once(self, method: str, path: str, body: Any = None) -> Any:
+        """Like `ask`, but does not wait for a stopped agent."""
+        with self._exchange(method, path, body) as response:
+            return json.loads(response.read() or "null")
+
+    def try_ask(self, method: str, path: str, body: Any = None) -> Any:
+        """Like `ask_once`, for a request that may fail. It then returns None."""
+        with contextlib.suppress(AskeeError):
+            return self.ask_once(method, path, body)
+        return None
 
     def read(self, method: str, path: str, body: Any = None) -> bytes:
-        with self._exchange(method, path, body) as response:
-            return response.read()
+        attempts = 1
+        while True:
+            try:
+                with self._exchange(method, path, body) as response:
+                    return response.read()
+            except AskeeError as error:
+                if attempts == _MAX_ATTEMPTS:
+                    raise
+                self._await_restart(error)
+            attempts += 1
 
-    def lines(self, path: str) -> Iterator[Any]:
-        """Sends a GET request, and yields each line of the response, parsed as JSON, as it arrives."""
-        with self._exchange("GET", path, None) as response:
-            for line in response:
-                yield json.loads(line)
+    def follow(self, path: str) -> Iterator[Any]:
+        """Yields each line of a stream, parsed as JSON, until the caller stops. A restart begins the stream anew."""
+        while True:
+            try:
+                with self._exchange("GET", path, None) as response:
+                    yield from (json.loads(line) for line in response if line.endswith(b"\n"))
+                raise AskeeError("client/cut", "the agent went away before all results arrived: loop again to continue")
+            except AskeeError as error:
+                self._await_restart(error)
+
+    def _await_restart(self, error: AskeeError) -> None:
+        """Returns once the agent is back. Raises the error if it has another cause, or if the agent stays away."""
+        if error.code not in _GONE:
+            raise error
+        if self.control in _answered:
+            self._report("The agent has stopped. The script continues if you restart it within five minutes: askee agent")
+            deadline = time.monotonic() + _RESTART_SECONDS
+            while time.monotonic() < deadline:
+                time.sleep(_POLL_SECONDS)
+                if self.try_ask("GET", "/v1/status?peers=0") is not None:
+                    return
+            _answered.discard(self.control)
+        raise self._diagnose() or error
 
     @contextlib.contextmanager
     def _exchange(self, method: str, path: str, body: Any) -> Iterator[http.client.HTTPResponse]:
@@ -56,17 +105,16 @@ class Agent:
         connection = _UnixConnection(self.control)
         ended = threading.Event()
         try:
-            if not self._has_answered:
-                self._await_first_answer()
+            # The first request fails before anything is sent if the agent is suspended or hangs.
+            if self.control not in _answered and (silence := self._probe()):
+                raise silence
             _start_thread(lambda: self._watch(ended))
             connection.request(method, path, content, {} if content is None else {"Content-Type": kind})
             response = connection.getresponse()
+            _answered.add(self.control)
+            _reported.discard(self.control)
             if response.status >= 400:
-                problem = _problem(response)
-                # An outdated agent lacks routes and fields.
-                if problem.code in ("control/not-found", "codec/schema") and not path.startswith("/v1/status"):
-                    assert_supported(self.ask("GET", "/v1/status?peers=0"))
-                raise problem
+                raise _problem(response, path)
             yield response
         except (OSError, http.client.HTTPException) as error:
             raise _unreachable(self.control, error) from error
@@ -74,34 +122,19 @@ class Agent:
             ended.set()
             connection.close()
 
-    def _await_first_answer(self) -> None:
-        """Fails before anything is sent if the agent is suspended or hangs."""
-        move = explain_move(self.control.parent)
-        if move is not None:
-            _LOG.warning("%s", move)
-        for silence, agent in self._probe():
-            if agent.get("state") == "suspended" or silence >= _FAIL_AFTER:
-                raise AskeeError("client/no-answer", explain_silence(agent))
-            self._report(silence, agent)
-        self._has_answered = True
-        self._is_reported = False
-
     def _watch(self, ended: threading.Event) -> None:
         """Warns if the agent falls silent during a request. That has no deadline, and continues when the agent does."""
         while not ended.wait(_PROBE_AFTER):
-            for silence, agent in self._probe():
-                if ended.is_set():
-                    return
-                self._report(silence, agent)
-            self._is_reported = False
+            if self.control not in _reported and (silence := self._probe()):
+                self._report(f"{silence}\nStill waiting for it.")
 
-    def _report(self, silence: int, agent: dict[str, Any]) -> None:
-        if not self._is_reported and (agent.get("state") == "suspended" or silence >= _WARN_AFTER):
-            self._is_reported = True
-            _LOG.warning("%s. Still waiting for it", explain_silence(agent))
+    def _report(self, text: str) -> None:
+        if self.control not in _reported:
+            _reported.add(self.control)
+            _LOG.warning("%s", text)
 
-    def _probe(self) -> Iterator[tuple[int, dict[str, Any]]]:
-        """Requests a path that no version has. Until that ends, yields the seconds of silence and the agent's process."""
+    def _probe(self) -> AskeeError | None:
+        """Requests a path that no version has. Returns an explanation if that request does not end."""
 
         def ask() -> None:
             with contextlib.suppress(OSError, http.client.HTTPException), contextlib.closing(_UnixConnection(self.control)) as probe:
@@ -110,12 +143,24 @@ class Agent:
 
         # A thread, because a pipe on Windows has no timeout.
         asking = _start_thread(ask)
-        silence = 0
-        while asking is not None and asking.is_alive():
-            if silence >= _PROBE_AFTER:
-                yield silence, find_agent(self.control.parent)
-            asking.join(1)
-            silence += 1
+        if asking is None:
+            return None
+        asking.join(_PROBE_AFTER)
+        with _diagnosing if asking.is_alive() else contextlib.nullcontext():
+            if asking.is_alive() and (problem := self._diagnose()):
+                return problem
+        asking.join(_FAIL_AFTER)
+        text = "The agent does not answer. It may be overloaded, suspended or hung"
+        return AskeeError("client/no-answer", text) if asking.is_alive() else None
+
+    def _diagnose(self) -> AskeeError | None:
+        """Asks the command why the agent does not answer. Returns None if it answers, or if there is no command."""
+        with contextlib.suppress(AskeeError, OSError, ValueError, KeyError):
+            words = ["status", "--json", f"--data={self.control.parent}", f"--control={self.control}"]
+            printed = run_askee(words, folder=None).stdout
+            problem = json.loads(printed)["error"]
+            return AskeeError(problem["code"], with_keywords([problem["message"]]))
+        return None
 
 
 def _start_thread(target: Callable[[], None]) -> threading.Thread | None:
@@ -207,22 +252,18 @@ def _assert_own(path: Path) -> None:
         raise AskeeError("client/foreign-socket", f"{path} is a link or belongs to another user: nothing was sent")
 
 
-def assert_supported(status: Mapping[str, object]) -> None:
-    """Raises `askee/older-agent` if the agent that returned this status is older than 0.7.0."""
-    version = str(status.get("version"))
-    if re.fullmatch(r"0\.[0-6]\.\d{1,4}", version):
-        raise AskeeError(
-            "askee/older-agent",
-            f"the agent runs Askee {version}, but 0.7.0 or later is needed. "
-            "Update Askee on its computer, then run askee stop and askee start there",
-        )
+def older_agent() -> AskeeError:
+    text = "the agent is older than this package. Update Askee on its computer, then run askee stop and askee start there"
+    return AskeeError("askee/older-agent", text)
 
 
-def _problem(response: http.client.HTTPResponse) -> AskeeError:
+def _problem(response: http.client.HTTPResponse, path: str) -> AskeeError:
     try:
         problem = json.loads(response.read())
+        if problem["code"] == "control/not-found" and path.startswith("/v1/runs"):
+            return older_agent()
         return AskeeError(str(problem["code"]), with_keywords(problem.get("phrase") or [str(problem["detail"])]))
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return AskeeError("client/answer", f"the agent answered with status {response.status}")
 
 
@@ -230,5 +271,5 @@ def _unreachable(path: Path, error: Exception) -> AskeeError:
     if isinstance(error, PermissionError):
         return AskeeError("client/unreachable", f"{path}: only the user who runs the agent may talk to it")
     if isinstance(error, (FileNotFoundError, ConnectionRefusedError)):
-        return AskeeError("client/unreachable", f"no agent answers at {path}. {explain_absence(path.parent)}")
+        return AskeeError("client/unreachable", f"no agent answers at {path}. Start it with: askee agent. For another data folder, use data=")
     return AskeeError("client/cut", f"the agent at {path} went away: {error or type(error).__name__}")

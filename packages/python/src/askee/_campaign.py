@@ -1,27 +1,31 @@
 import base64
-import contextlib
 import logging
 import threading
 import time
 import warnings
 import weakref
-from collections.abc import Callable, Container, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ._agent import Agent
 from ._client import interrupts as _interrupts
-from ._client.progress import Progress, duration_text
-from ._client.project_warnings import log_project_warnings
+from ._client.api import Report
+from ._client.progress import Progress
 from ._client.queue import Queued
-from ._errors import AskeeError, TaskFailed, ignoring, with_keywords
-from ._inputs import Input
+from ._errors import AskeeError, TaskFailed, escape_controls, ignoring, with_keywords
 from ._program import ProgramOutput, read_output
 
 _LOG = logging.getLogger("askee")
 #: The interval between reports while a loop waits. It grows with the elapsed time, within these bounds.
 _MIN_REPORT_SECONDS = 5.0
 _MAX_REPORT_SECONDS = 600.0
+#: Anybody can issue warnings about volunteers, so a process logs only so many notices about the project.
+_MAX_PROJECT_NOTICES = 20
+#: The keys of those notices. A script with many jobs would otherwise repeat an expiry for a week.
+_project_notices: set[str] = set()
+#: When each agent was last asked for a report because a campaign had ended. Each call of an executor can be one.
+_last_final_report: weakref.WeakKeyDictionary[Agent, float] = weakref.WeakKeyDictionary()
 
 
 @dataclass(frozen=True)
@@ -112,7 +116,7 @@ class Campaign(Iterator[Result], Queued):
     """
 
     def __init__(
-        self, agent: Agent, submitted: Mapping[str, Any], inputs: Sequence[Input], runs_function: bool = False, only: Container[int] | None = None
+        self, agent: Agent, submitted: Mapping[str, Any], inputs: Sequence[Any], runs_function: bool = False, only: Container[int] | None = None
     ) -> None:
         """
         :param submitted: the agent's response to the submission
@@ -120,7 +124,7 @@ class Campaign(Iterator[Result], Queued):
         """
         self._only = only
         self.id: str = submitted["id"]
-        self._advice = {**submitted["advice"], **{cause: with_keywords(one) for cause, one in submitted.get("advicePhrases", {}).items()}}
+        self._advice = {cause: with_keywords(one) for cause, one in submitted.get("advicePhrases", {}).items()}
         self._agent = agent
         self._inputs = inputs
         self._is_program = submitted["kind"] == "program"
@@ -140,8 +144,7 @@ class Campaign(Iterator[Result], Queued):
     @property
     def confidence(self) -> dict[str, Any] | None:
         """How thoroughly the results have been verified, with a one-sentence `summary`."""
-        found: dict[str, Any] | None = self._agent.ask("GET", f"/v1/campaigns/{self.id}/overview").get("confidence")
-        return found
+        return fetch_confidence(self._agent, self.id)
 
     def __len__(self) -> int:
         """The number of inputs."""
@@ -190,9 +193,8 @@ class Campaign(Iterator[Result], Queued):
 
     def _is_computing(self) -> bool:
         """Whether a volunteer has reported progress on an unfinished task, and the campaign is not held."""
-        running = self._agent.ask("GET", "/v1/campaigns?state=running")
-        found: Any = next((one for one in running if one["id"] == self.id), {})
-        return found.get("state") == "running" and "progress" in found and not found.get("held")
+        report = self._fetch_report(0)
+        return report is not None and report["isComputing"]
 
     def _schedule(self, change: dict[str, int]) -> None:
         with ignoring("compute/over"):
@@ -204,16 +206,10 @@ class Campaign(Iterator[Result], Queued):
         done = threading.Event()
         threading.Thread(target=self._report, args=(done,), daemon=True).start()
         try:
-            for line in self._agent.lines(f"/v1/campaigns/{self.id}/results"):
+            # After a restart of the agent, the lines begin anew.
+            for line in self._agent.follow(f"/v1/campaigns/{self.id}/results"):
                 if line["type"] == "over":
-                    self._is_over = True
-                    self._resend = None
-                    _interrupts.untrack(self.id)
-                    # Without the mark, the agent only keeps the results longer.
-                    with contextlib.suppress(AskeeError):
-                        self._agent.ask("POST", f"/v1/campaigns/{self.id}/annotate", {"fetched": True})
-                    log_project_warnings(self._agent, self._clear_progress, is_end=True)
-                    return
+                    return self._end()
                 if self._only is not None and line["index"] not in self._only:
                     continue
                 version = line["index"], line.get("digest")
@@ -225,14 +221,25 @@ class Campaign(Iterator[Result], Queued):
                     yield result
         finally:
             done.set()
-        raise AskeeError("client/cut", "the agent went away before all results arrived: loop again to continue")
+
+    def _end(self) -> None:
+        self._is_over = True
+        self._resend = None
+        _interrupts.untrack(self.id)
+        # Without the mark, the agent only keeps the results longer.
+        self._agent.try_ask("POST", f"/v1/campaigns/{self.id}/annotate", {"fetched": True})
+        now = time.monotonic()
+        if now - _last_final_report.get(self._agent, -_MIN_REPORT_SECONDS) >= _MIN_REPORT_SECONDS:
+            _last_final_report[self._agent] = now
+            if report := self._fetch_report(0):
+                self._log_project_notices(report)
 
     def _result(self, line: dict[str, Any]) -> Result:
         index = line["index"]
         given = self._inputs[index]
         if line["type"] == "undecidable":
             advice = f". {self._advise(line['failure'])}" if "failure" in line else ""
-            return Result(index, given, error=f"no result: {line['reason']}{advice}", _is_own_failure="failure" in line)
+            return Result(index, given, error=escape_controls(f"no result: {line['reason']}{advice}"), _is_own_failure="failure" in line)
         if line["output"] is None:
             output = self._agent.read("GET", f"/v1/campaigns/{self.id}/outputs/{line['digest']}")
         else:
@@ -263,24 +270,41 @@ class Campaign(Iterator[Result], Queued):
             if now < due:
                 continue
             due = now + min(max(_MIN_REPORT_SECONDS, (now - started) / 4), _MAX_REPORT_SECONDS)
-            try:
-                campaigns = self._agent.ask("GET", "/v1/campaigns?state=running")
-            except AskeeError:
-                return
-            log_project_warnings(self._agent, self._clear_progress)
-            for one in campaigns:
-                if one["id"] != self.id or one["state"] != "running":
-                    continue
-                self._repair(one.get("lostBlocks", []))
-                if (count := one["accepted"] + one.get("provisional", 0)) > answers:
-                    answers, answered = count, now
-                notices = self._wait_notices(one, now - answered)
-                is_waiting = any(key.startswith(("waits/", "storage/")) for key in notices)
-                for key, text in (*notices.items(), *((text, text) for text in self._status_lines(one, is_waiting))):
-                    if key not in logged:
-                        logged.add(key)
-                        self._clear_progress()
-                        _LOG.warning("%s", text)
+            if (report := self._fetch_report(now - answered, answers)) is None:
+                continue
+            if report["answers"] > answers:
+                answers, answered = report["answers"], now
+            self._log_project_notices(report)
+            self._repair(report["lostBlocks"])
+            for key, text in self._list_messages(report):
+                if key not in logged:
+                    logged.add(key)
+                    self._log(text)
+
+    def _fetch_report(self, idle_seconds: float, answers: int = 0) -> Report | None:
+        """Returns None if the agent has stopped, which the wait for the results reports."""
+        query = f"idleMs={round(idle_seconds * 1000)}&answers={answers}"
+        report: Report | None = self._agent.try_ask("GET", f"/v1/runs/{self.id}/report?{query}")
+        return report
+
+    def _list_messages(self, report: Report) -> Iterator[tuple[str, str]]:
+        """Yields each message with a key, which changes only with its causes."""
+        yield from ((notice["key"], with_keywords(notice["phrase"])) for notice in report["notices"])
+        if failure := report.get("failure"):
+            text = escape_controls(f"A task failed at a volunteer: {failure['message']}. {self._advise(failure)}")
+            yield text, text
+        if "progress" in report and not (self.progress is not None and self.progress.is_shown):
+            yield report["progress"], report["progress"]
+
+    def _log_project_notices(self, report: Report) -> None:
+        for notice in report["projectNotices"]:
+            if notice["key"] not in _project_notices and len(_project_notices) < _MAX_PROJECT_NOTICES:
+                _project_notices.add(notice["key"])
+                self._log(with_keywords(notice["phrase"]))
+
+    def _log(self, text: str) -> None:
+        self._clear_progress()
+        _LOG.warning("%s", text)
 
     def _clear_progress(self) -> None:
         if self.progress is not None:
@@ -301,41 +325,22 @@ class Campaign(Iterator[Result], Queued):
                 return
             _LOG.warning("The damaged data could not be sent again: %s", error)
 
-    def _wait_notices(self, campaign: dict[str, Any], idle_seconds: float) -> dict[str, str]:
-        """Returns the agent's explanations of why the campaign waits, each under a key that changes only with its causes."""
-        try:
-            notices = self._agent.ask("GET", f"/v1/runs/{self.id}/notices?idleMs={round(idle_seconds * 1000)}")["notices"]
-        except AskeeError:
-            # The wait for the results reports an agent that has stopped.
-            return {}
-        return {notice["key"]: with_keywords(notice["phrase"]) for notice in notices}
 
-    def _status_lines(self, campaign: dict[str, Any], is_waiting: bool) -> Iterator[str]:
-        if "failure" in campaign:
-            failure = campaign["failure"]
-            yield f"A task failed at a volunteer: {failure['message']}. {self._advise(failure)}"
-        lost = campaign.get("lost", {})
-        if lost.get("replicas"):
-            yield f"Interruptions at volunteers cost {duration_text(lost['cpuTimeMs'] / 1000)} of CPU time. That work is repeated"
-        if lost.get("checkpoints"):
-            yield f"Checkpoints failed ({lost['checkpointCode']}), so an interruption loses more work"
-        if campaign.get("held"):
-            yield f"Job {self.id[:12]} is held. To continue: release(), or askee jobs release {self.id[:12]}"
-            return
-        if is_waiting or (self.progress is not None and self.progress.is_shown):
-            return
-        text = f"{campaign['accepted'] + campaign['undecided']} of {campaign['tasks']} tasks decided"
-        if campaign.get("answered"):
-            text += f", {campaign['answered']} answered and waiting for another vote"
-        if failed := campaign.get("outcomes", {}).get("failed"):
-            text += f", {failed} failed"
-        if campaign.get("progress", {}).get("cpuTimeMs", 0) >= 1000:
-            text += f", longest task at {duration_text(campaign['progress']['cpuTimeMs'] / 1000)} of CPU time"
-        yield text
+def fetch_confidence(agent: Agent, job: str, results: Collection[Result] = (), has_warnings: bool = False) -> dict[str, Any] | None:
+    """
+    Returns the agent's figures for a whole job. They state no bound on wrong results if that would mislead.
+
+    :param results: those that the script has received
+    :param has_warnings: whether results may be wrong although no volunteer has lied
+    """
+    has_only_failures = bool(results) and all(result.error is not None for result in results)
+    query = "?doubt=no-success" if has_only_failures else "?doubt=warnings" if has_warnings else ""
+    confidence: dict[str, Any] | None = agent.ask("GET", f"/v1/runs/{job}/confidence{query}")["confidence"]
+    return confidence
 
 
 def _exit_text(ending: ProgramOutput) -> str | None:
     if ending.exit_code == 0:
         return None
-    stderr = ending.stderr.decode(errors="replace").strip()[-500:]
+    stderr = escape_controls(ending.stderr.decode(errors="replace").strip()[-500:])
     return f"the program ended with exit code {ending.exit_code}" + (f": {stderr}" if stderr else "")

@@ -62,7 +62,8 @@ def with_keywords(phrase: Iterable[Any]) -> str:
     def keyword(option: str, value: str = "") -> str:
         return f"{option.replace('-', '_')}={repr(value) if option in ('time', 'assurance', 'engines') and value else value}"
 
-    return "".join(part if isinstance(part, str) else keyword(part["option"], part.get("value", "")) for part in phrase)
+    text = "".join(part if isinstance(part, str) else keyword(part["option"], part.get("value", "")) for part in phrase)
+    return escape_controls(text)
 
 
 def escape_controls(text: str) -> str:

@@ -1,23 +1,15 @@
-import functools
 import os
-import warnings
 from collections.abc import Callable, Iterable, Sequence
-from pathlib import Path
 from typing import Any, overload
 
-from ._agent import local_path
 from ._campaign import Campaign
 from ._client.batches import Item
 from ._client.dry_run import INPUTS, list_sent_files
-from ._client.progress import Progress
-from ._client.request import COMPARE_SECONDS, Duration, Options, Submitter
+from ._client.program_results import ProgramResults
+from ._client.request import COMPARE_SECONDS, Duration, Options
 from ._client.results import Results
-from ._client.resume.continuation import Continuation, Group
-from ._client.resume.continued_campaign import ContinuedCampaign
-from ._client.resume.fingerprint import digest_of
 from ._errors import AskeeError
-from ._inputs import Input, listed, read_common, read_file, read_input, same_name_error
-from ._shipping.files import state_of
+from ._inputs import Input, listed, read_file, read_input
 
 
 @overload
@@ -170,7 +162,7 @@ def map(  # type: ignore[misc]
         raise AskeeError("askee/option", text)
     if initializer is not None or max_workers is not None or compare == "error":
         raise AskeeError("askee/option", "initializer=, max_workers= and compare= are for functions. For a program: askee run --compare-with")
-    return _map_program(program, given, words, placeholder, options)
+    return ProgramResults(program, given, words, placeholder, options)
 
 
 def starmap(function: Callable[..., Any], inputs: Iterable[Iterable[Any]], **options: Any) -> Results:
@@ -205,61 +197,3 @@ def dry_run(
         sizes = {os.fspath(program): len(read_file(program))}
     sizes.update({os.fspath(path): len(read_file(path)) for path in paths})
     return {**sizes, INPUTS: sum(len(read_input(one)) for one in given if isinstance(one, (str, bytes)))}
-
-
-def _map_program(
-    program: str | os.PathLike[str] | bytes, given: Sequence[Input], words: Sequence[str], placeholder: str, options: Options
-) -> Campaign:
-    submitter = Submitter(options)
-    module = program if isinstance(program, bytes) else read_file(program)
-    name = "program" if isinstance(program, bytes) else Path(program).name.removesuffix(".wasm")
-
-    common = read_common(options.files)
-    if not given:
-        raise AskeeError("askee/no-inputs", "there are no inputs: the program would never run")
-    if len(given) > submitter.plan["maxTasks"]:
-        text = f"there are {len(given)} inputs, but one call takes at most {submitter.plan['maxTasks']}: call map for each part"
-        raise AskeeError("askee/too-many-inputs", text)
-    takes_files = any(placeholder in word for word in words)
-    files = [("input" if isinstance(one, (str, bytes)) else Path(one).name) if takes_files else None for one in given]
-    job, group = Continuation(options, is_whole_job=True, runs_function=False), None
-    sources = [local_path(one) for one in given if not isinstance(one, (str, bytes))]
-    # A pipe can be read only once.
-    if job.applies() and all(one.is_file() for one in sources):
-        digests = {at: digest_of(files[at], state_of(one.encode() if isinstance(one, str) else read_input(one))) for at, one in enumerate(given)}
-        context = digest_of(state_of(module), name, words, placeholder, [(path, state_of(one)) for path, one in common.items()])
-        job.join(submitter, group := Group(digests, context, sources=sources))
-
-    def submit(submitter: Submitter, positions: Sequence[int], record: Callable[[str], None] | None = None) -> Any:
-        shared = {path: submitter.content(content) for path, content in common.items()}
-        tasks = []
-        for at in positions:
-            content, file = submitter.content(read_input(given[at])), files[at]
-            if file is None:
-                tasks.append({"stdin": content})
-            elif file in common:
-                raise same_name_error(file)
-            else:
-                tasks.append({"args": [name, *(word.replace(placeholder, file) for word in words)], "files": {file: content}})
-        job_id, names = (job.id, [str(at) for at in positions]) if job.is_continued else (None, [])
-        # Equal inputs at other positions are other work.
-        work = names or None
-        return submitter.submit(work, job_id, names, record, program=submitter.upload(module), args=[name, *words], files=shared, tasks=tasks)
-
-    def send(positions: Sequence[int]) -> Campaign:
-        post = functools.partial(submit, submitter, positions)
-        submitted = post() if group is None else job.submit(submitter, group, [[at] for at in positions], post)
-        for text in submitted["warnings"]:
-            warnings.warn(f"{name}: {text}", stacklevel=4)
-        campaign = Campaign(submitter.agent, submitted, [given[at] for at in positions])
-        campaign._resend = lambda: submit(submitter.for_repeating(submitted), positions)
-        return campaign
-
-    if group is not None and job.is_continued:
-        campaign: Campaign = ContinuedCampaign(submitter.agent, job, group, given, send)
-        if options.priority is not None:
-            campaign.set_priority(options.priority)
-    else:
-        campaign = send(range(len(given)))
-    campaign.progress = Progress(len(given), options.progress)
-    return campaign

@@ -25,19 +25,20 @@ state = types.SimpleNamespace(fuel_per_start=1, fuel_per_call=0, stalls=False)
 
 class Submitter:
     def __init__(self, options):
-        self.plan = {"maxTasks": 100, "replicas": 1, "memoryMb": 1}
-        self.agent = types.SimpleNamespace(ask=lambda *_: {"peers": [1]}, control=None)
+        self.plan = {"maxTasks": 100, "replicas": 1, "memoryMb": 1, "peers": 1}
+        self.agent = types.SimpleNamespace(control=None)
 
     def content(self, content):
         return content
 
-    def submit(self, *_, tasks, **fields):
-        print(len(tasks))
-        return {"id": "id", "tasks": tasks}
+    def submit(self, work, job, fields):
+        print(len(fields["tasks"]))
+        return {"id": "id", "tasks": fields["tasks"]}
 
 
 class Campaign:
     id = "id"
+    _is_over = False
 
     def __init__(self, agent, response, *_, **options):
         self.pending = list(enumerate(response["tasks"]))

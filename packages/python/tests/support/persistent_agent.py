@@ -2,12 +2,12 @@
 A fake agent whose campaigns outlive the script, in a file of the working directory.
 
 A script of `test_resume` imports its copy as `agent`, which replaces Askee's requests to the real one. It
-computes a campaign in the fake sandbox when the results are read. Askee's log goes to the file `notices`.
+computes a campaign in the fake sandbox when the results are read. It decides nothing about earlier runs: a
+script sets `offers`. Askee's log goes to the file `notices`.
 """
 
 import base64
 import copy
-import itertools
 import logging
 import pathlib
 import pickle
@@ -23,8 +23,7 @@ from askee._client import runtime
 STATE_FILE = pathlib.Path("campaigns")
 ANSWER_FILE = ".askee-answer"
 PLAN = {
-    "purpose": "",
-    "kind": "",
+    "peers": 0,
     "memoryMb": 1,
     "replicas": 1,
     "maxTasks": 100,
@@ -41,11 +40,12 @@ EXIT_CALL_FAILED = 70
 campaigns = pickle.loads(STATE_FILE.read_bytes()) if STATE_FILE.exists() else {}
 #: The number of items in each submission of this script.
 sent = []
+#: The paths and bodies of this script's requests.
+requests = []
+#: The campaigns that the next join offers, and the notices about the project.
+offers = []
+project_notices = []
 lock = threading.RLock()
-
-
-def after_submit():
-    """Runs after a campaign was stored, and before Askee gets the response. A script may replace it."""
 
 
 def run(function, items, **options):
@@ -53,13 +53,15 @@ def run(function, items, **options):
     return askee.map(function, items, **{"compare": "off", "batch_size": 100, **options})
 
 
-def count_jobs():
-    return len({job_id(campaign) for campaign in campaigns.values()})
+def bodies(path):
+    return [body for requested, body in requests if requested == path]
 
 
-def job_id(campaign):
-    """Returns the id of the first campaign of the same job."""
-    return campaign["job"].get("id", campaign["id"])
+def offer(campaign, positions, **terms):
+    """Offers a campaign's first task, whose items now have these positions."""
+    task = {"index": 0, "positions": positions, "maxDraws": terms.pop("maxDraws", 2)}
+    defaults = {"isRunning": False, "hasSameSeed": True, "acceptsDates": True}
+    offers.append({"id": campaign, "kind": "program", "taskCount": 1, "tasks": [task], **defaults, **terms})
 
 
 def store(_runtime, _control, _memory_mb, files, *_):
@@ -68,71 +70,56 @@ def store(_runtime, _control, _memory_mb, files, *_):
 
 
 def ask(_self, _method, path, body=None):
-    """Replaces `Agent.ask`."""
-    segments = path.split("?")[0].split("/")[2:]
+    """Replaces `Agent.ask` and `Agent.ask_once`."""
     with lock:
-        response = route(segments, body)
+        requests.append((path, copy.deepcopy(body)))
+        response = route(path.split("?")[0].split("/")[2:], body)
         STATE_FILE.write_bytes(pickle.dumps(campaigns))
-    if path == "/v1/runs":
-        after_submit()
     return copy.deepcopy(response)
 
 
 def route(segments, body):
     """Answers a request, given the segments of its path after `/v1`."""
-    if segments == ["status"]:
-        return {"version": "0.7.0", "node": "node", "peers": []}
-    if segments == ["runs", "plan"]:
-        return PLAN
-    if segments == ["runs"]:
-        return submit(body)
-    if segments == ["campaigns"]:
-        return list(reversed(campaigns.values()))
-    if segments[0] != "campaigns" or segments[1] not in campaigns:
-        raise askee.AskeeError("compute/unknown-campaign", "")
-
-    campaign = campaigns[segments[1]]
-    action = segments[2]
-    if action == "copy":
-        return copy_campaign(campaign, body)
-    if action == "annotate":
-        campaign["names"] = body.get("taskNames", campaign["names"])
-        campaign["job"].update(body.get("job", {}))
-    if action == "cancel":
-        campaign["state"] = "cancelled"
-    return {**campaign, "tasks": list_tasks(campaign)}
-
-
-def copy_campaign(original, request):
-    labels = {"name": original["job"]["name"], **({"id": request["job"]} if request else {})}
-    own = {"id": next_id(), "job": labels, "names": [None] * original["tasks"], "idempotencyKey": None}
-    campaigns[own["id"]] = {**copy.deepcopy(original), **own, "state": "finished"}
-    return {"id": own["id"]}
-
-
-def next_id():
-    """The ids are 0aaaaaaaaaaa, 1aaaaaaaaaaa, and so on."""
-    ids = (f"{number:x}".ljust(12, "a") for number in itertools.count(len(campaigns)))
-    return next(one for one in ids if one not in campaigns)
+    match segments:
+        case ["runs", "plan"]:
+            return PLAN
+        case ["runs", "join"]:
+            reused = [offers.pop(0) for _ in range(len(offers))]
+            view = {"length": 0, **({"job": reused[0]["id"]} if reused else {})}
+            return {
+                "type": "joined",
+                "view": view,
+                "seen": 0,
+                "hasEarlier": False,
+                "reused": reused,
+                "notices": [],
+            }
+        case ["runs"]:
+            return submit(body)
+        case ["runs", _, "report"]:
+            return {"projectNotices": project_notices, "notices": [], "answers": 0, "lostBlocks": []}
+        case ["runs", _, "confidence"]:
+            return {"confidence": {"results": 1, "summary": requests[-1][0].partition("?doubt=")[2]}}
+        case ["campaigns"]:
+            return list(reversed(campaigns.values()))
+        case ["campaigns", campaign, "annotate"]:
+            campaigns[campaign]["job"].update(body.get("job", {}))
+        case ["campaigns", campaign, "cancel"]:
+            campaigns[campaign]["state"] = "cancelled"
+    return campaigns[segments[1]]
 
 
 def submit(request):
-    # A new task takes its name from the earlier tasks of its job.
-    for earlier in campaigns.values():
-        if job_id(earlier) == request["job"].get("id"):
-            earlier["names"] = [None if name in request["taskNames"] else name for name in earlier["names"]]
-
-    campaign_id = next_id()
+    """The ids are 0aaaaaaaaaaa, 1aaaaaaaaaaa, and so on."""
+    campaign_id = f"{len(campaigns):x}".ljust(12, "a")
     inputs = [base64.b64decode(task["stdin"]["base64"]) for task in request["tasks"]]
     campaigns[campaign_id] = {
         "id": campaign_id,
         "job": {**request["job"], "name": request["options"].get("name")},
-        "names": request["taskNames"],
-        "idempotencyKey": request["idempotencyKey"],
+        "names": [",".join(map(str, task["positions"])) for task in request["tasks"]],
         "state": "running",
         "purpose": "",
         "tasks": len(inputs),
-        "outcomes": {},
         "accepted": 0,
         "undecided": 0,
         # Only this fake reads the remaining fields.
@@ -140,26 +127,12 @@ def submit(request):
         "files": request["program"]["shared"],
         "outputs": {},
     }
-    sent.append(sum(count_items(stdin) for stdin in inputs))
-    return {"id": campaign_id, "kind": "program", "advice": {}}
-
-
-def count_items(stdin):
-    """Returns the number of items of a task, whose input lists their indexes in its fourth field."""
-    indexes = pickle.loads(stdin)[3]
-    return len(indexes)
-
-
-def list_tasks(campaign):
-    tasks = []
-    for index in range(campaign["tasks"]):
-        result = {"trap": None} if index in campaign["outputs"] else None
-        tasks.append({"index": index, "state": "", "result": result})
-    return tasks
+    sent.append(sum(len(task["positions"]) for task in request["tasks"]))
+    return {"id": campaign_id, "kind": "program"}
 
 
 def stream_results(_self, path):
-    """Replaces `Agent.lines`. It computes each missing result, unless the campaign was cancelled."""
+    """Replaces `Agent.follow`. It computes each missing result, unless the campaign was cancelled."""
     campaign = campaigns[path.split("/")[3]]
     outputs = campaign["outputs"]
     for index, stdin in enumerate(campaign["inputs"]):
@@ -194,5 +167,5 @@ def encode_record(record_type, payload):
 logging.getLogger("askee.advice").setLevel("ERROR")
 logging.basicConfig(filename="notices", filemode="w", format="%(message)s")
 plain.PlainRuntime.store = store
-_agent.Agent.ask = ask
-_agent.Agent.lines = stream_results
+_agent.Agent.ask = _agent.Agent.ask_once = ask
+_agent.Agent.follow = stream_results

@@ -1,4 +1,4 @@
-"""A test case whose scripts run one after another, with the same cache and the same fake agent."""
+"""A test case whose scripts run one after another, with the same fake agent."""
 
 import ast
 import os
@@ -12,7 +12,7 @@ from .scripts import SOURCE_ROOT, read_support_module, run_python, write_modules
 #: The first lines of each script. `persistent_agent.py` explains the names.
 IMPORTS = """
 import agent, askee, os, pathlib
-from agent import count_jobs, run, sent
+from agent import run, sent
 """
 
 

@@ -9,6 +9,7 @@ import type { VerificationStats } from '../coordinator/confidence.ts'
 import type { TaskFailure } from '../coordinator/leases/failures.ts'
 import type { VolunteerCounts } from '../coordinator/leases/volunteers.ts'
 import type { EngineName } from '../coordinator/state/types.ts'
+import type { CampaignCalls } from './calls.ts'
 import type { VolunteerProblem } from './waits.ts'
 
 export type {
@@ -55,8 +56,13 @@ export interface JobLabels {
   readonly unsent?: number
   /** The id of the first job in a series: jobs that one script has sent with overlapping lists of items. */
   readonly series?: string
-  /** When a run of the script last began or continued the job, in milliseconds since 1970 by the client's clock. */
+  /** When a run of the script last began or continued the job, in milliseconds since 1970. */
   readonly lastRun?: number
+  /** In a job's first campaign: the run that last began or continued the job, and the path of its script. */
+  readonly run?: string
+  readonly script?: string
+  /** Set once a script has received the results, if `some` or `all` of its values depend on the date. */
+  readonly receivedDates?: 'some' | 'all'
   /** The client's warnings about paths that tasks lacked although it has them. Absent if it has looked up no path. */
   readonly unsentPaths?: string[]
 }
@@ -203,6 +209,7 @@ export interface CampaignRequest extends Omit<CampaignSpec, 'inputs' | 'module'>
    */
   readonly idempotencyKey?: string
   readonly taskNames?: TaskNames
+  readonly calls?: CampaignCalls
 }
 
 export type TaskState = 'pending' | 'running' | 'accepted' | 'undecidable'

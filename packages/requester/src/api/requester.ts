@@ -2,6 +2,7 @@ import type { TransferStatus } from '@askee/compute-protocol/transfers'
 import type { BlockProgress, CampaignId, Digest, NodeId, Startable, Timestamp } from '@askee/core'
 import type { Admission } from './admission.ts'
 import type { Attributions } from './attribution.ts'
+import type { CallIndex } from './calls.ts'
 import type {
   CampaignAnnotation,
   CampaignChange,
@@ -57,6 +58,7 @@ export type VolunteerActivity =
 export interface Requester extends Startable {
   readonly admission: Admission
   readonly attributions: Attributions
+  readonly calls: CallIndex
   readonly history: RequesterHistory
   /**
    * Validates the module, then signs, journals and announces the campaign.

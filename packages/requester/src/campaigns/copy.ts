@@ -53,6 +53,7 @@ export async function copyCampaign(
       .run(id, manifest, JSON.stringify({ ...config, job: labels }), submitted)
     // Deleting the copy loses nothing that the original lacks, so it counts as fetched.
     journal.catalog.annotate(id, { taskNames: state.tasks.map(() => null), fetched: true })
+    journal.calls.copy(source, id)
   })
   // The copy exists only after `commit`. The next start deletes the rows that a failure or a crash leaves.
   database.prepare('INSERT INTO orphans VALUES (?)').run(id)
@@ -64,7 +65,7 @@ export async function copyCampaign(
 
 /** Keeps the labels that describe the tasks, and drops those that tie them to the original's job. */
 function labelsOfCopy(original: JobLabels = {}, job: string | undefined): JobLabels {
-  const { id, series, lastRun, outputDir, unsent, ...kept } = original
+  const { id, series, lastRun, run, script, outputDir, unsent, ...kept } = original
   return { ...kept, ...(job !== undefined && { id: job }) }
 }
 

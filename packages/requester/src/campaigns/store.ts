@@ -1,15 +1,10 @@
 import type { CampaignId } from '@askee/core'
-import type { CampaignRequest, TaskNames } from '../api.ts'
+import type { CampaignRequest } from '../api.ts'
 import { initialCoordinatorState, serializeStateRecords } from '../coordinator/records.ts'
 import type { CoordinatorState } from '../coordinator/state/state.ts'
 import type { Services } from '../services.ts'
 import type { prepareCampaign } from './draft.ts'
 import { inheritFromJob } from './jobs.ts'
-
-type Request = Omit<CampaignRequest, 'idempotencyKey' | 'taskNames'> & {
-  readonly idempotencyKey: string | undefined
-  readonly taskNames: TaskNames | undefined
-}
 
 /**
  * Writes a new campaign to the journal, as a part of its job.
@@ -18,7 +13,7 @@ type Request = Omit<CampaignRequest, 'idempotencyKey' | 'taskNames'> & {
 export async function storeCampaign(
   { ctx: { run }, journal, queue }: Services,
   { signed, submitted, blobs, config }: Awaited<ReturnType<typeof prepareCampaign>>,
-  { idempotencyKey, taskNames, ...request }: Request,
+  { idempotencyKey, taskNames, calls, ...request }: CampaignRequest,
 ): Promise<{ readonly state: CoordinatorState; readonly replaced: readonly CampaignId[] }> {
   const { id } = signed
   const earlier = queue.campaignsOf(request.job?.id)
@@ -32,6 +27,7 @@ export async function storeCampaign(
     const records = serializeStateRecords(state, ['campaign'])
     if (held)
       journal.append([{ campaign: id, records, outputs: [], files: [], documents: [], judgements: [] }])
+    if (calls) journal.calls.add(id, calls)
     if (taskNames === undefined) return
     journal.catalog.annotate(id, { taskNames })
     const names = new Set(taskNames)

@@ -1,6 +1,7 @@
 import { type CampaignId, type Digest, digestOf, type NodeId, type Timestamp } from '@askee/core'
 import { commitInBackground, type Database, reclaimSpace, usedDatabaseBytes } from '@askee/store'
 import type { CampaignSummary } from '../api.ts'
+import { JournalCallIndex } from '../campaigns/call-index.ts'
 import { JobCatalog } from '../campaigns/catalog.ts'
 import { restoreState, type StateRecord } from '../coordinator/records.ts'
 import type { CoordinatorConfig, CoordinatorState } from '../coordinator/state/state.ts'
@@ -59,6 +60,7 @@ const PAGE_SIZE = 500
  */
 export interface Journal {
   readonly catalog: JobCatalog
+  readonly calls: JournalCallIndex
   /** Writes a new campaign, yielding between transactions. The campaign exists only once the last one has committed. */
   create(
     campaign: Omit<JournaledCampaign, 'state' | 'isTidy'> & { readonly idempotencyKey?: string | undefined },
@@ -108,6 +110,8 @@ export interface Journal {
 /** The tables with a campaign's data, each with the column that identifies a row within the campaign. */
 const CAMPAIGN_TABLES = Object.entries({
   blobs: 'digest',
+  call_keys: 'key',
+  calls: 'campaign',
   documents: 'digest',
   exit_codes: 'digest',
   records: 'key',
@@ -215,6 +219,7 @@ export function createJournal(database: Database): Journal {
 
   return {
     catalog,
+    calls: new JournalCallIndex(database),
     manifests: () =>
       (database.prepare('SELECT id, manifest FROM campaigns').all() as JournaledManifest[]).map(
         ({ id, manifest }) => ({ id, manifest: Uint8Array.from(manifest) }),

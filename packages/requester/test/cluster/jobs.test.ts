@@ -9,7 +9,8 @@ import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import type { TaskFunction } from './support/function-executor.ts'
 
 const JOURNAL = 'journal.db'
-const DROP_ORPHANS = 'DROP TRIGGER campaign_created; DROP TRIGGER campaign_deleted; DROP TABLE orphans;'
+const DROP_ORPHANS =
+  'DROP TRIGGER campaign_created; DROP TRIGGER campaign_deleted; DROP TABLE orphans; DROP TABLE calls; DROP TABLE call_keys;'
 let cluster: Cluster
 beforeEach(() => {
   cluster = new Cluster()
@@ -223,6 +224,33 @@ it('OPS-4 completes a deletion that a crash interrupted', async () => {
     [],
     0,
   ])
+})
+
+it('CMP-24 finds the newest campaigns with a call, also in a copy and after a restart, until they are deleted', async () => {
+  const requester = await cluster.requester(JOURNAL)
+  const ids: CampaignId[] = []
+  for (let i = 0; i < 17; i++) {
+    const calls = { run: `run ${i}`, keys: ['common', `own ${i}`], description: `calls ${i}` }
+    ids.push(await requester.submit(request({ a: 0 }, { calls })))
+  }
+  const [first] = ids as [CampaignId]
+  await requester.cancel(first, 'no longer needed')
+  const copy = await requester.copy(first)
+  await requester.stop()
+  await requester.mesh.stop()
+  const restarted = await cluster.requester(JOURNAL)
+  const find = (key: string) => restarted.calls.find([key]).map(({ campaign }) => campaign)
+  expect([find('common'), find('own 0')]).toEqual([
+    [...ids.slice(2), copy],
+    [first, copy],
+  ])
+  await restarted.delete([first], true)
+  expect([find('own 0'), restarted.calls.describe(first), restarted.calls.describe(copy)]).toEqual([
+    [copy],
+    undefined,
+    'calls 0',
+  ])
+  expect(withJournal((db) => db.prepare('SELECT 1 FROM call_keys WHERE campaign = ?').all(first))).toEqual([])
 })
 
 it.each(['original', 'copy'] as const)(

@@ -160,4 +160,23 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
     version: 14,
     convert: reopenUnverifiableTasks,
   },
+  {
+    // The calls of Python's campaigns, by which a script continues its job. Earlier campaigns have none.
+    version: 15,
+    sql: `
+      CREATE TABLE calls (
+        sequence INTEGER PRIMARY KEY,
+        campaign TEXT NOT NULL UNIQUE,
+        run TEXT NOT NULL,
+        description TEXT NOT NULL
+      ) STRICT;
+      CREATE TABLE call_keys (
+        campaign TEXT NOT NULL,
+        key TEXT NOT NULL,
+        sequence INTEGER NOT NULL,
+        PRIMARY KEY (campaign, key)
+      ) STRICT, WITHOUT ROWID;
+      CREATE INDEX call_keys_by_key ON call_keys (key, sequence);
+    `,
+  },
 ]

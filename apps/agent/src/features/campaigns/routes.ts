@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto'
 import {
   type CampaignSummaryView,
   type campaignRoutes,
-  createClient,
   estimateRemainingTime,
   type historyRoutes,
   type runRoutes,
@@ -16,6 +15,7 @@ import { listCampaignsWithTransfers } from '../../http/transfer-views.ts'
 import { archiveJobResults } from './archive.ts'
 import { createHistoryHandlers } from './history.ts'
 import { streamCampaignJson, streamResultLines } from './results.ts'
+import { createRunHandlers } from './runs.ts'
 
 /** The largest task input or module that can be streamed. */
 const MAX_STREAM_BYTES = 256 * 1024 * 1024
@@ -32,8 +32,7 @@ function throwUnknownBlock(digest: string): never {
 export function createCampaignHandlers(
   components: Uses<'blocks' | 'jobs' | 'mesh' | 'requester' | 'throughput'>,
 ): RouteHandlers<typeof campaignRoutes & typeof historyRoutes & typeof runRoutes> {
-  const { requester, blocks, init, directRoutes, throughput, clock, jobs } = components
-  const client = createClient(directRoutes.transport)
+  const { requester, blocks, init, throughput, clock, jobs } = components
   const requireBlock = async (digest: string): Promise<Uint8Array> =>
     (await blocks.get(digest as Digest)) ?? throwUnknownBlock(digest)
   const withTimeLeft = (campaign: CampaignSummary): CampaignSummaryView => {
@@ -48,6 +47,7 @@ export function createCampaignHandlers(
 
   return {
     ...createHistoryHandlers(requester),
+    ...createRunHandlers(components, requireBlock),
     putBlock: async ({ body }) => ({ digest: await blocks.put(new Uint8Array(body ?? [])) }),
     sendBlock: async ({ params, headers, body }) => {
       const length = Number(headers['content-length'])
@@ -116,6 +116,7 @@ export function createCampaignHandlers(
         minReputation: body.minReputation,
         ...(body.held !== undefined && { held: body.held }),
         ...(body.taskNames && { taskNames: body.taskNames }),
+        ...(body.calls && { calls: body.calls }),
         ...(body.admission && { admission: body.admission }),
         ...(body.job && { job: body.job }),
         ...(body.priority !== undefined && { priority: body.priority }),
@@ -174,17 +175,6 @@ export function createCampaignHandlers(
       }
       return new StreamedResponse('application/octet-stream', pieces(), size)
     },
-    // A volunteer's agent never needs this package.
-    planRun: async ({ body }) => (await import('@askee/jobs')).planRun(client, body),
-    submitRun: async ({ body }) => (await import('@askee/jobs')).submitRun(client, requireBlock, body),
-    runNotices: async ({ params, query }) => {
-      const id = requester.find(params.id)
-      const { listWaitNotices } = await import('@askee/jobs')
-      const campaign = requester.list([id]).find((one) => one.id === id)
-      return { notices: campaign ? await listWaitNotices(client, campaign, query.idleMs) : [] }
-    },
-    // Every supported peer accepts large outputs. Clients of 0.7.0 still ask.
-    peerFeatures: async () => ({ largeOutputs: true }),
     prepareProgram: async (request) => {
       const { body } = request
       if (body === undefined) throw new AskeeError('control/bad-request', 'expected application/octet-stream')

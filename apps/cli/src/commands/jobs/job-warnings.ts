@@ -1,9 +1,9 @@
 /** Finds the reasons why the results that `askee results` fetches may be wrong, although the volunteers agree on them. */
 import { type ConfidenceView, qualifyConfidence } from '@askee/client'
+import { mergeJobConfidence } from '@askee/jobs'
 import { formatCount } from '../../terminal/count.ts'
 import { escapeTerminalText } from '../../terminal/output.ts'
 import type { EndedPart, ResultRow } from './job-results.ts'
-import { mergeJobConfidence } from './whole-job.ts'
 
 const MAX_LISTED = 10
 

@@ -1,10 +1,6 @@
 /** Presents the parts of a job as one, without the tasks that were replaced. */
-import {
-  addConfidenceSummary,
-  type CampaignOverviewView,
-  type ConfidenceView,
-  mergeConfidenceReports,
-} from '@askee/client'
+import type { CampaignOverviewView } from '@askee/client'
+import { mergeJobConfidence } from '@askee/jobs'
 import { type EndedPart, listTasks, type ResultRow } from './job-results.ts'
 
 type TaskView = CampaignOverviewView['tasks'][number]
@@ -25,7 +21,15 @@ export function isContinuedPythonJob(parts: readonly EndedPart[]): boolean {
       campaign.job?.outputDir === undefined &&
       names.values().every((name) => POSITIONS.test(name)),
   )
-  return isFromPython && parts.some(({ names, view }, i) => i > 0 || names.size < view.tasks.length)
+  return (
+    isFromPython &&
+    parts.some(({ names, view }, i) => i > 0 || names.size < view.tasks.length || isReordered(names))
+  )
+}
+
+function isReordered(names: EndedPart['names']): boolean {
+  const positions = [...names.values()].map(positionOf)
+  return positions.some((position, i) => position < (positions[i - 1] ?? 0))
 }
 
 /** Lists a job's tasks. Those of a continued Python job are in the order of their items, whichever part has them. */
@@ -65,37 +69,6 @@ export function mergeParts(
     },
     indexes: new Map(names.map((name, index) => [name, index])),
   }
-}
-
-/** Sums the figures for the results that the job uses. It gives no bound if one of its parts has none. */
-export function mergeJobConfidence(parts: readonly EndedPart[]): ConfidenceView | undefined {
-  if (parts.every(({ view }) => view.confidence === undefined)) return undefined
-  const reports = parts.map(restrictConfidence)
-  const merged = mergeConfidenceReports(reports)
-  const lacksBound = ({ wrongAtMost, results, refereed }: ConfidenceView): boolean =>
-    wrongAtMost > 0 && wrongAtMost >= results - refereed
-  if (merged === undefined || reports.length === 1 || !reports.some(lacksBound)) return merged
-  return addConfidenceSummary({ ...merged, wrongAtMost: merged.results })
-}
-
-/** Returns figures that hold for the results in use, even if all checks went to the replaced ones. */
-function restrictConfidence(part: EndedPart): ConfidenceView {
-  const results = tasksInUse(part).filter(({ result }) => result !== null).length
-  const unverified = { audited: 0, lies: 0, recomputed: 0, refereed: 0, refereeBudget: 0 }
-  const { confidence } = part.view
-  if (confidence === undefined)
-    return addConfidenceSummary({ ...unverified, results, corrected: [], wrongAtMost: results })
-  const ofUsed = (count: number): number => Math.max(0, count - (confidence.results - results))
-  return addConfidenceSummary({
-    ...confidence,
-    results,
-    audited: ofUsed(confidence.audited),
-    recomputed: ofUsed(confidence.recomputed),
-    refereed: ofUsed(confidence.refereed),
-    corrected: confidence.corrected.filter((index) => part.names.has(index)),
-    wrongAtMost: Math.min(results, confidence.wrongAtMost),
-    own: Math.min(results, confidence.own ?? 0),
-  })
 }
 
 function tasksInUse({ view, names }: EndedPart): TaskView[] {

@@ -6,13 +6,14 @@ apps/cli/src/commands/programs/runtime.ts the description of a runtime.
 """
 
 from collections.abc import Mapping
-from typing import Any, Literal, NotRequired, TypedDict, Union
+from typing import Any, Literal, NotRequired, TypedDict
 
 #: `program`: outputs are in the encoding of @askee/wasi. `task`: they are plain bytes.
 OutputFormat = Literal["program", "task"]
-CampaignState = Literal["running", "finished", "expired", "cancelled"]
 #: A message as pieces of text and the options that it names, which `with_keywords` spells for Python.
-Phrase = list[Union[str, dict[str, str]]]
+Phrase = list[str | dict[str, str]]
+#: Why an earlier result is rejected: it is a failure, or depends on unseeded random numbers or on the date.
+Cause = Literal["failure", "draws", "date"]
 
 
 class Problem(TypedDict):
@@ -22,25 +23,72 @@ class Problem(TypedDict):
     message: str
 
 
-class Status(TypedDict, total=False):
-    """The response to `GET /v1/status`."""
-
-    node: str
-    peers: list[object]
-
-
 class Plan(TypedDict):
     """The response to `POST /v1/runs/plan`: a job's options, with the agent's defaults and limits."""
 
-    purpose: str
-    kind: str
     memoryMb: int
+    #: How many computers are connected.
+    peers: int
     #: How many volunteers a task needs.
     replicas: int
     maxTasks: int
     #: The maximum size of one content that is sent within a request, and of all of them together.
     inlineBytes: int
     inlineTotalBytes: int
+    notes: NotRequired[list[Phrase]]
+
+
+class Notice(TypedDict):
+    #: A notice is shown once for each key.
+    key: str
+    phrase: Phrase
+
+
+class RunView(TypedDict):
+    """What the agent has told a run about its job. The run returns it with each request."""
+
+    job: NotRequired[str]
+    #: The number of positions that earlier runs have filled.
+    length: int
+
+
+class ReusedTask(TypedDict):
+    index: int
+    #: The present position of each of its items, or None for an unwanted one.
+    positions: list[int | None]
+    #: The highest value of an answer's field `draws` that is accepted.
+    maxDraws: int
+
+
+class ReusedCampaign(TypedDict):
+    """A campaign of an earlier run that has results for this one."""
+
+    id: str
+    kind: OutputFormat
+    isRunning: bool
+    taskCount: int
+    hasSameSeed: bool
+    #: Whether a value that depends on the date is accepted.
+    acceptsDates: bool
+    tasks: list[ReusedTask]
+
+
+class Joined(TypedDict):
+    """The response to `POST /v1/runs/join`."""
+
+    type: Literal["joined"]
+    view: RunView
+    seen: int
+    hasEarlier: bool
+    reused: list[ReusedCampaign]
+    notices: list[Notice]
+
+
+class Question(TypedDict):
+    """A response that asks for the run's earlier calls, or which of these scripts no longer exist."""
+
+    type: Literal["earlier-calls", "scripts"]
+    paths: NotRequired[list[str]]
 
 
 class Submission(TypedDict):
@@ -51,9 +99,10 @@ class Submission(TypedDict):
     kind: OutputFormat
     warnings: list[str]
     #: What to show for each trap and each cause of a failure.
-    advice: dict[str, str]
+    advicePhrases: dict[str, Phrase]
     #: Remarks for the user, such as who can read the data.
     notes: NotRequired[list[Phrase]]
+    notices: NotRequired[list[Notice]]
     #: `Submitter` adds the key of its request.
     idempotencyKey: NotRequired[str]
 
@@ -77,68 +126,36 @@ class JobLabels(TypedDict, total=False):
     unsentPaths: list[str]
 
 
-class _Campaign(TypedDict):
-    id: str
-    purpose: str
-    state: CampaignState
-    job: NotRequired[JobLabels]
-    held: NotRequired[bool]
-    #: Blocks of its program or data that were damaged on the agent's disk.
-    lostBlocks: NotRequired[list[str]]
-
-
-class CampaignSummary(_Campaign):
+class CampaignSummary(TypedDict):
     """An element of the response to `GET /v1/campaigns`, which lists the newest campaign first."""
 
+    id: str
+    purpose: str
+    state: Literal["running", "finished", "expired", "cancelled"]
+    job: NotRequired[JobLabels]
+    held: NotRequired[bool]
     #: The number of all tasks, of those with a result, and of those that have ended without one.
     tasks: int
     accepted: int
     undecided: int
-    idempotencyKey: NotRequired[str]
-    #: The number of tasks with each outcome.
-    outcomes: dict[str, int]
 
 
-class TaskResult(TypedDict):
-    #: The trap that ended the task; None if it returned normally.
-    trap: str | None
+class Report(TypedDict):
+    """The response to `GET /v1/runs/ID/report`: what to tell a user who waits for a campaign."""
 
-
-class TaskOverview(TypedDict):
-    index: int
-    state: Literal["pending", "running", "accepted", "undecidable"]
-    result: TaskResult | None
-    #: Why volunteers could not compute the task.
-    failure: NotRequired[dict[str, object]]
-
-
-class Confidence(TypedDict):
-    """How thoroughly a campaign's results were verified."""
-
-    #: The number of accepted tasks, which the other numbers count too.
-    results: int
-    audited: int
-    lies: int
-    recomputed: int
-    #: The indexes of the tasks whose result was replaced or withdrawn.
-    corrected: list[int]
-    #: The upper bound on wrong results, at 95 % confidence.
-    wrongAtMost: int
-    #: How many tasks the agent has computed itself.
-    refereed: int
-    refereeBudget: int
-    summary: str
-    #: How many results rest on one of the researcher's own machines alone.
-    own: NotRequired[int]
-    faultyHosts: NotRequired[list[str]]
-
-
-class CampaignOverview(_Campaign):
-    """The response to `GET /v1/campaigns/ID/overview`."""
-
-    tasks: list[TaskOverview]
-    #: A campaign without a referee has none.
-    confidence: NotRequired[Confidence]
+    notices: list[Notice]
+    #: Those about the whole project, such as alarms.
+    projectNotices: list[Notice]
+    #: How far the campaign has come, unless a notice says why it does not advance.
+    progress: NotRequired[str]
+    #: The first failure of a task at a volunteer, with its `message`, `code` and `cause`.
+    failure: NotRequired[dict[str, str]]
+    #: The number of results so far.
+    answers: int
+    #: Whether a volunteer has reported progress on an unfinished task, and the campaign is not held.
+    isComputing: bool
+    #: Blocks of its program or data that were damaged on the agent's disk.
+    lostBlocks: list[str]
 
 
 class Sampling(TypedDict):

@@ -7,6 +7,7 @@ becomes a file in `shipment.values`, to which a pickle refers by name.
 """
 
 import collections
+import itertools
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
@@ -16,9 +17,8 @@ from .._guest.wire import Call
 from .._shipping.files import size_of
 from .._shipping.settings import Settings
 from .._shipping.shipment import Parcel, Shipment
-from .api import Status
 from .comparison.fork import Fork
-from .positions import MAX_SCATTERED, is_consecutive
+from .positions import MAX_SCATTERED
 from .request import Options, Submitter
 
 #: A batch with more input than this is split.
@@ -76,25 +76,20 @@ def choose_batch_size(count: int, options: Options, submitter: Submitter | None)
 
 
 def _default_batch_size(count: int, options: Options, submitter: Submitter) -> int:
-    """Asks the agent how many volunteers are connected, and returns the size that gives each a few tasks."""
+    """Returns the size that gives each connected volunteer a few tasks."""
     if options.idempotency_key is not None:
         raise AskeeError(
             "askee/option",
             "idempotency_key= needs batch_size=, because the default batches depend on the connected "
             "volunteers",
         )
-    if count == 1:
-        return 1
-    status: Status = submitter.agent.ask("GET", "/v1/status")
-    volunteers = len(status["peers"])
-    volunteers_per_task = submitter.plan["replicas"]
-    tasks = _TASKS_PER_VOLUNTEER * volunteers // volunteers_per_task
+    tasks = _TASKS_PER_VOLUNTEER * submitter.plan["peers"] // submitter.plan["replicas"]
     return math.ceil(count / max(_TASKS_PER_VOLUNTEER, tasks))
 
 
 def make_batches(shipment: Shipment, items: Sequence[Item], size: int) -> list[Batch]:
     """Packs batches of `size` items, and splits those with too much input of their own."""
-    if not is_consecutive([item.index for item in items]):
+    if any(after.index != before.index + 1 for before, after in itertools.pairwise(items)):
         # With gaps, a task's name lists its items' positions, as in `0-2,9`. A name's length is limited.
         size = min(size, MAX_SCATTERED)
     batches = _pack(shipment, items, size)

@@ -4,7 +4,7 @@ Sends a group of function calls, and follows it to its results.
 A group is all calls of a `map`, or those that an executor has gathered. `Calls` directs these parts:
 
 1. `preparation` packs the calls into batches.
-2. `ResumedCalls` supplies the results that earlier runs of the script have left. These come first.
+2. `GroupCampaigns` supplies the results that earlier runs of the script have left. These come first.
 3. `_Rounds`, below, sends the other calls or runs them locally, and repeats batches where needed.
 4. `Sample` compares some results with a native run, before the script gets them.
 5. `history` remembers what the group has cost, to size the function's later batches.
@@ -18,21 +18,19 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from .._campaign import Campaign, Result
-from .._errors import AskeeError, ignoring
+from .._errors import AskeeError
 from .._guest.wire import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY
 from .._shipping.shipment import Shipment
-from .answers import read_answers
+from .answers import has_answers, read_answers
 from .batches import Batch, Item, choose_batch_size, make_batches, pack_separately
 from .comparison.sample import Sample
 from .group_campaigns import GroupCampaigns
 from .history import remember
 from .job import Job
 from .path_label import store_warnings
+from .positions import Positions
 from .preparation import Prepared, create_shipment, identify_group, prepare, start_sample
 from .progress import Progress
-from .request import Submitter
-from .resume.continuation import Group
-from .resume.resumed_calls import ResumedCalls
 from .runtime import Runtime, find_runtime
 from .sent_files import user_files
 from .tailoring import missed_package
@@ -60,7 +58,6 @@ class Calls:
         self._items = {item.index: item for item in items}
         #: The positions of the items that have no result yet.
         self._open = set(self._items)
-        self._campaigns = GroupCampaigns()
         #: Whether the group's cost has yet to be added to the function's history, which sizes later batches.
         self._is_history_due = bool(items)
         self._has_reported_paths = False
@@ -73,27 +70,28 @@ class Calls:
         runtime = find_runtime(job.options.runtime)
         files = user_files(job.options.files)
         self._shipment = create_shipment(items, job.options, runtime, files)
-        self._resumed = ResumedCalls(job, self._items, self._shipment)
-        self._rounds = _Rounds(submitter, runtime, self._shipment, self._campaigns)
+        self._campaigns: GroupCampaigns | None = None
+        if submitter is not None:
+            self._campaigns = GroupCampaigns(job.continuation, submitter, runs_function=True)
+        self._rounds = _Rounds(self._campaigns, runtime, self._shipment)
         if not items:
             return
 
         prepared, batches = prepare(items, job, submitter, runtime, files, self._shipment)
-        if submitter is not None and job.continuation.applies():
-            self._resumed.join(submitter, identify_group(items, prepared.tasks), self._campaigns)
-        self._rounds.start(prepared, self._resumed.group)
-        self._send_first_round(batches)
+        self._rounds.prepared = prepared
+        unsent = list(self._items)
+        if self._campaigns is not None and job.continuation.applies():
+            unsent = self._campaigns.join(identify_group(items, prepared.tasks))
+        if len(unsent) == len(items):
+            self._rounds.send(batches, splits=0, is_merged=prepared.is_merged)
+        else:
+            self._send_items(unsent)
         self._sample = start_sample(items, prepared)
 
     @property
     def campaigns(self) -> list[Campaign]:
         """The campaigns so far. Batches that fail add more."""
-        return self._campaigns.all
-
-    @property
-    def suppliers(self) -> dict[Campaign, set[int]]:
-        """By campaign, the indexes of the tasks whose results were returned."""
-        return self._campaigns.suppliers
+        return [] if self._campaigns is None else self._campaigns.all
 
     def next_results(self) -> list[Result] | None:
         """
@@ -118,57 +116,55 @@ class Calls:
         sample = self._sample
         if sample is not None:
             sample.stop()
-        self._resumed.cancel(reason)
-        self._rounds.cancel_campaigns(reason)
+        if self._campaigns is not None:
+            self._campaigns.cancel(reason)
 
     def schedule(self, change: dict[str, int]) -> None:
         """Changes the priority of all campaigns, including later ones, or whether they are on hold."""
-        self._campaigns.schedule(change)
+        if self._campaigns is not None:
+            self._campaigns.schedule(change)
 
-    # Sending
-
-    def _send_first_round(self, batches: list[Batch]) -> None:
-        """Sends the prepared batches, or new ones without the items that earlier runs have sent."""
-        group = self._resumed.group
-        if group is not None and self._resumed.reused:
-            self._send_items(group.unsent())
-        else:
-            self._rounds.send(batches, splits=0)
-            self._rounds[0].is_merged = self._rounds.prepared.is_merged
+    # Sending and receiving
 
     def _send_items(self, positions: Iterable[int]) -> None:
         items = [self._items[position] for position in positions]
-        if items:
-            size = choose_batch_size(len(items), self._job.options, self._rounds.submitter)
+        if items and self._campaigns is not None:
+            size = choose_batch_size(len(items), self._job.options, self._campaigns.submitter)
             self._rounds.send(make_batches(self._shipment, items, size), splits=0)
-
-    # Receiving
 
     def _receive(self) -> list[Result] | None:
         """Takes the next step, and returns the results that it gives. Returns None if nothing is left."""
-        if self._resumed.should_resend_now():
-            return self._resend_rejected()
-        if self._resumed.reused:
-            return self._resumed.receive(self.progress)
+        campaigns = self._campaigns
+        if campaigns is not None and campaigns.should_resend_now():
+            return self._resend_rejected(campaigns)
+        if campaigns is not None and campaigns.reused:
+            return campaigns.receive_reused(self._decode_reused, self.progress)
         return self._rounds.receive(self.progress)
 
-    def _resend_rejected(self) -> list[Result]:
+    def _resend_rejected(self, campaigns: GroupCampaigns) -> list[Result]:
         """Sends the items whose earlier results cannot be used. After a cancellation, they fail instead."""
-        positions = sorted(self._resumed.rejected)
-        if not self._rounds.is_cancelled:
-            self._job.continuation.explain(self._resumed.rejected.values())
+        positions = sorted(campaigns.rejected)
+        is_cancelled = self._rounds.is_cancelled
+        if not is_cancelled:
             self._send_items(positions)
-        self._resumed.rejected.clear()
-        if self._rounds.is_cancelled:
-            return _cancellations([self._items[position] for position in positions])
-        return []
+        campaigns.rejected.clear()
+        return _cancellations([self._items[position] for position in positions]) if is_cancelled else []
+
+    def _decode_reused(self, task: Result, positions: Positions) -> list[Result]:
+        # The results of the items without a position are dropped, so a placeholder suffices for them.
+        inputs = [(-1, None) if at is None else (at, self._items[at].value) for at in positions]
+        if has_answers(task):
+            return read_answers(task.files, inputs, self._shipment.classes)
+        error = task.error or "no answer"
+        return [Result(position, value, error=error, _is_own_failure=False) for position, value in inputs]
 
     # Checking and finishing
 
     def _check(self, result: Result) -> Result:
         """Returns the result, with a warning or as a failure if it cannot be trusted."""
         result = self._job.check_paths(result)
-        if self._sample is not None and result.index not in self._resumed.incomparable:
+        is_comparable = self._campaigns is None or result.index not in self._campaigns.incomparable
+        if self._sample is not None and is_comparable:
             result = self._sample.check(result)
         return self._job.check_streams(result)
 
@@ -180,12 +176,8 @@ class Calls:
         if has_all_results and self._has_reported_paths:
             # Another thread may add an explanation meanwhile.
             store_warnings(self.campaigns, self._job.comparison.unsent.copy().values())
-        if self._resumed.group is None:
-            return
-        self._job.continuation.note_results(self._resumed.group, results)
-        if has_all_results and not self._rounds.is_cancelled:
-            with self._job.submitting:
-                self._job.continuation.finish()
+        if self._campaigns is not None:
+            self._campaigns.note_delivery(results, is_last=has_all_results and not self._rounds.is_cancelled)
 
     def _finish(self) -> None:
         if self._sample is not None:
@@ -234,7 +226,7 @@ class _Round:
 
 class _Rounds:
     """
-    Sends a group's batches in rounds, and turns their tasks into results. `rounds[0]` is the oldest round.
+    Sends a group's batches in rounds, and turns their tasks into results.
 
     `send` queues a round, and `receive` reads one task of the oldest round. The task either gives
     results, or its batch is set aside. When the round ends, new rounds repeat what was set aside:
@@ -250,18 +242,11 @@ class _Rounds:
     Ctrl-C may interrupt `receive`, which is then called again. So work leaves its list only after it is sent.
     """
 
-    # `start` sets these two. An empty group is never started, and has nothing to send.
+    #: An empty group has none, and nothing to send.
     prepared: Prepared
-    _group: Group | None
 
-    def __init__(
-        self, submitter: Submitter | None, runtime: Runtime, shipment: Shipment, campaigns: GroupCampaigns
-    ) -> None:
-        """
-        :param submitter: None for calls that run locally
-        :param campaigns: gets the campaign of each round
-        """
-        self.submitter = submitter
+    def __init__(self, campaigns: GroupCampaigns | None, runtime: Runtime, shipment: Shipment) -> None:
+        """:param campaigns: gets the campaign of each round. None for calls that run locally"""
         #: Once it is set, batches that would be sent again or run locally fail as "cancelled" instead.
         self.is_cancelled = False
         #: The work of all tasks so far, in the sandbox's count of executed instructions.
@@ -272,29 +257,26 @@ class _Rounds:
         self._queue: collections.deque[_Round] = collections.deque()
         self._has_missed_package = False
 
-    def __getitem__(self, index: int) -> _Round:
-        return self._queue[index]
-
-    def start(self, prepared: Prepared, group: Group | None) -> None:
-        """
-        Provides what `send` needs.
-
-        :param group: how a later run of the script recognizes the calls. None if the job cannot be continued
-        """
-        self.prepared = prepared
-        self._group = group
-
-    def send(self, batches: list[Batch], splits: int) -> None:
+    def send(self, batches: list[Batch], splits: int, is_merged: bool = False) -> None:
         """Starts a round. Local batches are only queued, and run when their results are read."""
-        if self.submitter is None:
+        campaigns = self._campaigns
+        if campaigns is None:
             self._queue.append(_Round(batches, splits))
             return
-        tasks = self.prepared.tasks
-        omitted = [] if self._has_missed_package else tasks.omittable_packages()
-        campaign = tasks.submit(self.submitter, batches, omitted, self._group)
-        self._campaigns.add(campaign, used_tasks=set())
-        self._queue.append(_Round(batches, splits, campaign, omits_packages=bool(omitted)))
-        self._campaigns.repeat_schedule(campaign)
+        items = {item.index: item for batch in batches for item in batch.items}
+        omitted = [] if self._has_missed_package else self.prepared.tasks.omittable_packages()
+
+        def post(positions: list[int]) -> Campaign:
+            sent = batches
+            if len(positions) < len(items):
+                # Another run has sent the other items meanwhile.
+                size = max(len(batch.items) for batch in batches)
+                sent = make_batches(self._shipment, [items[position] for position in positions], size)
+            campaign = self.prepared.tasks.submit(campaigns, sent, omitted)
+            self._queue.append(_Round(sent, splits, campaign, bool(omitted), is_merged))
+            return campaign
+
+        campaigns.send(list(items), post)
 
     def receive(self, progress: Progress | None) -> list[Result] | None:
         """
@@ -305,23 +287,13 @@ class _Rounds:
         if not self._queue:
             return None
         current = self._queue[0]
-        if current.campaign is None or self.submitter is None:
+        if current.campaign is None or self._campaigns is None:
             return self._run_next_locally(current)
         current.campaign.progress = progress
         task = _wait_for_task(current, current.campaign)
         if task is None:
-            return self._end_round(current, self.submitter)
-        results = self._receive_task(current, task)
-        if results:
-            self._campaigns.suppliers[current.campaign].add(task.index)
-        return results
-
-    def cancel_campaigns(self, reason: str) -> None:
-        # The reading thread may change the queue meanwhile, so it is copied.
-        campaigns = [sent.campaign for sent in list(self._queue) if sent.campaign is not None]
-        for campaign in campaigns:
-            with ignoring("compute/over"):
-                campaign.cancel(reason)
+            return self._end_round(current, self._campaigns.submitter.plan["maxTasks"])
+        return self._receive_task(current, task)
 
     def _run_next_locally(self, current: _Round) -> list[Result]:
         results = self._run_locally(current, current.batches[0])
@@ -372,7 +344,7 @@ class _Rounds:
         inputs = [(item.index, item.value) for item in batch.items]
         return read_answers(files, inputs, self._shipment.classes, self._shipment.modules.limits.advise)
 
-    def _end_round(self, ended: _Round, submitter: Submitter) -> list[Result]:
+    def _end_round(self, ended: _Round, max_tasks: int) -> list[Result]:
         """Sends what the round has set aside. After a cancellation, returns failures for the unsent items."""
         if self.is_cancelled:
             self._queue.popleft()
@@ -385,9 +357,8 @@ class _Rounds:
             self.send(sorted(ended.incomplete, key=lambda batch: batch.items[0].index), ended.splits)
             ended.incomplete = []
         while ended.separate:
-            count = int(submitter.plan["maxTasks"])
-            self.send(pack_separately(self._shipment, ended.separate[:count]), ended.splits)
-            del ended.separate[:count]
+            self.send(pack_separately(self._shipment, ended.separate[:max_tasks]), ended.splits)
+            del ended.separate[:max_tasks]
         self._queue.popleft()
         return []
 
@@ -397,12 +368,8 @@ class _Rounds:
         for batch in ended.failed:
             size = self.prepared.spread_size if ended.is_overdue else math.ceil(len(batch.items) / _PARTS)
             parts += make_batches(self._shipment, batch.items, size)
-        if not parts:
-            return
-        if ended.is_overdue:
-            self.send(parts, ended.splits)
-        else:
-            self.send(parts, ended.splits + 1)
+        if parts:
+            self.send(parts, ended.splits if ended.is_overdue else ended.splits + 1)
 
 
 def _has_reported_exception(task: Result) -> bool:

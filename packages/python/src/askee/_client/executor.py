@@ -24,7 +24,7 @@ from .comparison.fork import fork_process
 from .interrupts import has_uncaught_interrupt, reporting_interrupts
 from .job import Job
 from .progress import Progress
-from .request import RESTART_ERRORS, Options
+from .request import Options
 
 _LOG = logging.getLogger("askee")
 _T = TypeVar("_T")
@@ -33,8 +33,6 @@ _QUIET_SECONDS = 0.1
 _GATHER_SECONDS = 2.0
 #: Replaces `_QUIET_SECONDS` once a caller waits for a result, because only other threads can then submit.
 _AWAITED_QUIET_SECONDS = 0.01
-#: How long to wait for a stopped agent. It is longer than an upgrade or a reboot takes.
-_RESTART_SECONDS = 300
 #: Errors that a single call can cause. They must not fail the calls that were submitted with it.
 _CALL_ERRORS = ("askee/missing-module", "askee/no-source", "askee/cannot-send", "askee/cannot-read")
 _THREAD_NAME = "askee-executor"
@@ -210,8 +208,7 @@ class Executor(concurrent.futures.Executor):
         if wait:
             with reporting_interrupts(), self._changed:
                 self._changed.wait_for(lambda: self._thread_count == 0)
-            with self._job.submitting:
-                self._job.continuation.conclude()
+            self._job.continuation.conclude()
             self._conclude()
 
     def __exit__(self, kind: object, error: object, traceback: object) -> None:
@@ -286,7 +283,7 @@ class Executor(concurrent.futures.Executor):
             # A `shutdown` during the sending did not find this group in `_running`, so could not cancel it.
             if self._is_cancelled:
                 calls.cancel(_SHUTDOWN_REASON)
-            while (results := _next_results_with_retry(calls)) is not None:
+            while (results := calls.next_results()) is not None:
                 for result in results:
                     self._complete(futures[result.index], result, progress)
         except Exception as error:
@@ -325,26 +322,6 @@ def _group_by_settings(pending: list[_Pending]) -> list[list[_Pending]]:
         # `Executor._update_settings` keeps the same object for as long as the settings are equal.
         groups.setdefault(id(call.item.settings), []).append(call)
     return list(groups.values())
-
-
-def _next_results_with_retry(calls: Calls) -> list[Result] | None:
-    """Waits for the next results. Retries while the agent restarts, because campaigns survive a restart."""
-    deadline: float | None = None
-    while True:
-        try:
-            return calls.next_results()
-        except AskeeError as error:
-            if deadline is None:
-                deadline = time.monotonic() + _RESTART_SECONDS
-            if error.code not in RESTART_ERRORS or time.monotonic() > deadline:
-                raise
-            if error.code == "client/cut":
-                # An open connection broke, so the agent was running until now, and the wait starts anew.
-                deadline = time.monotonic() + _RESTART_SECONDS
-                _LOG.warning(
-                    "The agent has stopped. The calls continue if you restart it within five minutes"
-                )
-            time.sleep(1)
 
 
 def _fail(pending: list[_Pending], error: Exception, progress: Progress) -> None:

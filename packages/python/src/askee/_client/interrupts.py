@@ -55,10 +55,11 @@ def untrack(campaign: str) -> None:
 
 def cancel(campaign: str, agent: Agent, reason: str) -> None:
     """Cancels and untracks a campaign. Tells the researcher only if Ctrl-C has caused the cancellation."""
-    agent.ask("POST", f"/v1/campaigns/{campaign}/cancel", {"reason": reason, "outputs": "omitted"})
+    is_handling_interrupt = isinstance(sys.exception(), KeyboardInterrupt)
+    # After Ctrl-C, the script must end without waiting for a stopped agent.
+    ask = agent.ask_once if is_handling_interrupt or has_uncaught_interrupt() else agent.ask
+    ask("POST", f"/v1/campaigns/{campaign}/cancel", {"reason": reason, "outputs": "omitted"})
     untrack(campaign)
-    _, handled_error, _ = sys.exc_info()
-    is_handling_interrupt = isinstance(handled_error, KeyboardInterrupt)
     if is_handling_interrupt:
         _LOG.warning("Job %s was cancelled", campaign[:_SHORT_ID_LENGTH])
 
@@ -154,6 +155,6 @@ def _fetch_running(agents: Iterable[Agent]) -> dict[object, dict[str, CampaignSu
     running: dict[object, dict[str, CampaignSummary]] = {}
     for socket, agent in by_socket.items():
         with contextlib.suppress(AskeeError):
-            listed: list[CampaignSummary] = agent.ask("GET", "/v1/campaigns?state=running")
+            listed: list[CampaignSummary] = agent.ask_once("GET", "/v1/campaigns?state=running")
             running[socket] = {summary["id"]: summary for summary in listed}
     return running

@@ -5,7 +5,6 @@ The state that the groups of calls of one `map` or `Executor` share, such as the
 """
 
 import logging
-import threading
 from collections.abc import Iterable
 from dataclasses import replace
 
@@ -34,13 +33,9 @@ class Job:
         self.options = options
         #: Whether all calls are known at once, as in `map`.
         self.is_whole_job = is_whole_job
-        #: Finds the campaigns of earlier runs of the script, and records new ones for later runs.
+        #: Sends the calls with their keys, so that the agent can continue the job.
         self.continuation = Continuation(options, is_whole_job)
         self.comparison = Comparison(options)
-        #: The id of the first campaign, which stands for all of them in the queue.
-        self.id: str | None = None
-        #: Held while a campaign is submitted, so that only one can be the first.
-        self.submitting = threading.Lock()
         #: The random seed of all calls. None until `preparation.py` derives it from the job's first group.
         self.seed: int | None = None
         #: The registry in which the module `warnings` records the warnings that it has shown.
@@ -55,14 +50,15 @@ class Job:
         self._warned_explanations: set[str] = set()
         self._has_mentioned_files = False
 
+    @property
+    def id(self) -> str | None:
+        """The id of the first campaign, which stands for all of them in the queue."""
+        return self.continuation.id
+
     def create_submitter(self) -> Submitter:
         """Returns a submitter for one group of calls. Reuses the last submitter's plan while it is recent."""
-        submitter = None
-        if self._last_submitter is not None:
-            submitter = self._last_submitter.for_next_round()
-        if submitter is None:
-            # There is no recent plan, so this asks the agent for a new plan.
-            submitter = Submitter(self.options)
+        last = self._last_submitter
+        submitter = (last and last.for_next_round()) or Submitter(self.options)
         self._last_submitter = submitter
         return submitter
 

@@ -6,13 +6,12 @@ job's campaigns. If it ended too early for that, a later reader can only list th
 `askee results` does the same, in apps/cli/src/commands/jobs/job-warnings.ts.
 """
 
-import contextlib
 import logging
 import warnings
 from collections.abc import Iterable
 
 from .._campaign import Campaign, Result
-from .._errors import AskeeError, ResultDiffersWarning, escape_controls
+from .._errors import ResultDiffersWarning, escape_controls
 from .api import JobLabels
 
 #: The agent accepts no more warnings in the label.
@@ -24,8 +23,7 @@ def store_warnings(campaigns: Iterable[Campaign], explanations: Iterable[str]) -
     labels = {"unsentPaths": list(dict.fromkeys(explanations))[:_MAX_LISTED]}
     for campaign in campaigns:
         # Without the label, a later reader says that the paths were not checked.
-        with contextlib.suppress(AskeeError):
-            campaign._agent.ask("POST", f"/v1/campaigns/{campaign.id}/annotate", {"job": labels})
+        campaign._agent.try_ask("POST", f"/v1/campaigns/{campaign.id}/annotate", {"job": labels})
 
 
 def repeat_warnings(results: Iterable[tuple[Result, JobLabels]]) -> bool:

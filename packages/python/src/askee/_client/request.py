@@ -22,25 +22,20 @@ import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Union
+from typing import Any
 
-from .._agent import Agent, assert_supported
+from .._agent import Agent, older_agent
 from .._errors import AskeeError, with_keywords
 from .._inputs import listed
-from .api import Phrase, Plan, Status, Submission
+from .api import Joined, Phrase, Plan, Question, Submission
 from .remote import select_socket
 
 #: Text such as "1h30m", a number of seconds, or a timedelta.
-Duration = Union[str, float, datetime.timedelta]
-#: Names and values of options, sorted by name.
-_SortedOptions = list[tuple[str, object]]
+Duration = str | float | datetime.timedelta
+#: Stores a submission's data, and returns its fields and its tasks.
+_Upload = Callable[["Submitter"], tuple[Mapping[str, object], Sequence[Mapping[str, object]]]]
 
 COMPARE_SECONDS = 60.0
-#: The codes of the errors that occur while the agent restarts.
-RESTART_ERRORS = ("client/cut", "client/unreachable")
-#: How long a submission waits for the agent to come back, which is enough for an upgrade or a reboot.
-_RESTART_SECONDS = 300.0
-_POLL_SECONDS = 0.5
 #: How long the rounds of one job reuse the agent's plan. The agent checks each submission anyway.
 _PLAN_SECONDS = 5.0
 _LOG = logging.getLogger("askee")
@@ -48,9 +43,11 @@ _LOG = logging.getLogger("askee")
 _ADAPTIVE_ADVICE = {"option": "assurance", "value": "adaptive"}
 #: Set once that advice is logged. A process logs it only once, because it may run many jobs in a loop.
 _has_advised = threading.Event()
-#: The options for the agent that define a job. With other values, a script starts another job.
-_DEFINING_OPTIONS = (
+#: The options that the agent applies, besides the limits of a task.
+_AGENT_OPTIONS = (
     "name",
+    "priority",
+    "deadline_minutes",
     "admit",
     "invitation",
     "purpose",
@@ -140,18 +137,8 @@ class Options:
 
     def for_agent(self) -> dict[str, object]:
         """Returns the options that the agent applies, by their names in its API."""
-        options = {name: getattr(self, name) for name in (*_DEFINING_OPTIONS, "priority", "deadline_minutes")}
+        options = {name: getattr(self, name) for name in _AGENT_OPTIONS}
         return _in_camel_case({**_without_none(options), **self.limits()})
-
-    def for_identity(self) -> tuple[_SortedOptions, _SortedOptions]:
-        """
-        Returns the options that define the job, and separately its limits.
-
-        A later run of the script with other limits continues the job, and applies them to unfinished items.
-        """
-        defining = _in_camel_case(_without_none({name: getattr(self, name) for name in _DEFINING_OPTIONS}))
-        limits = {**self.limits(), "deadline_minutes": self.deadline_minutes}
-        return sorted(defining.items()), sorted(limits.items())
 
     def for_command(self) -> list[str]:
         """Returns the limits as options of `askee run`, such as `["--time=90s", "--memory-mb=512"]`."""
@@ -168,15 +155,13 @@ class Submitter:
     def __init__(self, options: Options) -> None:
         self.agent = Agent(select_socket(options.host, options.data, options.control))
         self._options = options.for_agent()
-        status: Status = self.agent.ask("GET", "/v1/status?peers=0")
-        assert_supported(status)
-        self.node = status.get("node")
         self.plan: Plan = self._post("/v1/runs/plan", self._options)
+        if "peers" not in self.plan:
+            raise older_agent()
+        _log_notes(self.plan.get("notes", ()))
         self._planned_at = time.monotonic()
         #: The idempotency key of each submission is derived from this one.
         self._base_key = secrets.token_hex() if options.idempotency_key is None else options.idempotency_key
-        #: The key of an earlier submission, if this submitter only repeats that one.
-        self._repeated_key: str | None = None
         #: The size of the next submission's inline content, and the digests of its uploads.
         self._inline_bytes = 0
         self._uploaded: set[str] = set()
@@ -187,12 +172,6 @@ class Submitter:
             return None
         other = self._copy()
         other._base_key = secrets.token_hex()
-        return other
-
-    def for_repeating(self, submitted: Submission) -> Submitter:
-        """Returns an independent submitter that stores a submission's data again, but creates no campaign."""
-        other = self._copy()
-        other._repeated_key = submitted["idempotencyKey"]
         return other
 
     def _copy(self) -> Submitter:
@@ -218,77 +197,39 @@ class Submitter:
             self._uploaded.add(digest)
         return digest
 
-    def submit(
-        self,
-        work: object = None,
-        job: str | None = None,
-        names: Sequence[str | None] = (),
-        record: Callable[[str], None] | None = None,
-        **fields: object,
-    ) -> Submission:
+    def join(self, request: Mapping[str, object]) -> Joined | Question:
+        response: Joined | Question = self._post("/v1/runs/join", {**request, "options": self._options})
+        return response
+
+    def submit(self, work: object, job: str | None, fields: Mapping[str, object]) -> Submission:
         """
         Submits a campaign once, even if the response is lost.
 
         :param work: a JSON value from which the idempotency key is derived. It must be the same in each run
-            of the script. By default, `fields` is used
+            of the script
         :param job: the id of the job's first campaign, whose priority and hold this one inherits
-        :param names: a name for each task. A task replaces the job's earlier task with its name
-        :param record: called with the idempotency key, before the request
         :param fields: the program, the tasks and the other fields of `POST /v1/runs`
         """
         # Any further content belongs to the next submission.
         self._inline_bytes = 0
         self._uploaded.clear()
-        body = {"options": self._options, **fields, **self._job_fields(job, names)}
-        key = self._idempotency_key(work or fields)
-        if record is not None:
-            record(key)
-        submitted = self._submit_across_restarts({**body, "idempotencyKey": key})
+        # A user may pass the same `idempotency_key=` with other work, which must not get the earlier results.
+        text = json.dumps([self._base_key, self._options, work], sort_keys=True)
+        key = hashlib.sha256(text.encode()).hexdigest()
+        # A later campaign inherits the job's priority, which may have changed since.
+        options = {name: value for name, value in self._options.items() if not job or name != "priority"}
+        labels = _without_none({"id": job, "owner": find_owner()})
+        body = {**fields, "options": options, "job": labels, "idempotencyKey": key}
+        submitted: Submission = self._post("/v1/runs", body)
         submitted["idempotencyKey"] = key
         _log_notes(submitted.get("notes", ()))
         return submitted
 
-    def _job_fields(self, job: str | None, names: Sequence[str | None]) -> dict[str, object]:
-        """Returns the fields of a submission that make its campaign a part of a job."""
-        labels: dict[str, str] = {}
-        # `getuser` raises if the user has no name, as in some containers. The job then has no owner.
-        with contextlib.suppress(OSError, KeyError):
-            labels["owner"] = getpass.getuser()
-        fields: dict[str, object] = {"job": labels}
-        if job is not None:
-            labels["id"] = job
-            # The campaign inherits the job's priority, which may have changed since.
-            fields["options"] = {name: value for name, value in self._options.items() if name != "priority"}
-        if names:
-            fields["taskNames"] = names
-        return fields
-
-    def _idempotency_key(self, work: object) -> str:
-        if self._repeated_key:
-            # The agent knows this key, and therefore creates no second campaign.
-            return self._repeated_key
-        # A user may pass the same `idempotency_key=` with other work, which must not get the earlier results.
-        text = json.dumps([self._base_key, self._options, work], sort_keys=True)
-        return hashlib.sha256(text.encode()).hexdigest()
-
-    def _submit_across_restarts(self, body: object) -> Submission:
-        """Posts a submission. If the agent is down, retries for `_RESTART_SECONDS` from the first failure."""
-        deadline: float | None = None
-        while True:
-            try:
-                submitted: Submission = self._post("/v1/runs", body)
-                return submitted
-            except AskeeError as error:
-                is_overdue = deadline is not None and time.monotonic() > deadline
-                if error.code not in RESTART_ERRORS or is_overdue:
-                    raise
-            if deadline is None:
-                deadline = time.monotonic() + _RESTART_SECONDS
-                _LOG.warning(
-                    "The agent has stopped. The submission continues if you restart it within five minutes: "
-                    "askee agent"
-                )
-            time.sleep(_POLL_SECONDS)
+    def repeat(self, submitted: Submission, upload: _Upload) -> None:
+        """Stores a submission's data again. The agent knows its key, and so creates no second campaign."""
+        fields, tasks = upload(self._copy())
+        repeated = {"options": self._options, "idempotencyKey": submitted["idempotencyKey"]}
+        self._post("/v1/runs", {**fields, **repeated, "tasks": tasks})
 
     def _post(self, path: str, body: object) -> Any:
         """Returns the parsed response. Errors get the codes that this package documents."""
@@ -296,6 +237,13 @@ class Submitter:
             return self.agent.ask("POST", path, body)
         except AskeeError as error:
             raise AskeeError(_documented_code(error.code), str(error)) from None
+
+
+def find_owner() -> str | None:
+    """Returns None if the user has no name, as in some containers."""
+    with contextlib.suppress(OSError):
+        return getpass.getuser()
+    return None
 
 
 def _documented_code(agent_code: str) -> str:

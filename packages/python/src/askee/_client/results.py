@@ -4,10 +4,9 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from .._agent import Agent
-from .._campaign import Result
+from .._campaign import Result, fetch_confidence
 from .batches import Item
 from .calls import Calls
-from .confidence import sum_confidence
 from .interrupts import reporting_interrupts
 from .job import Job
 from .progress import Progress
@@ -48,15 +47,14 @@ class Results(Iterator[Result], Queued):
     @property
     def confidence(self) -> dict[str, Any] | None:
         """
-        How far the results that have arrived can be trusted. None with `local=True`.
+        How far the job's results so far can be trusted. None with `local=True`.
 
         It has the keys of `Campaign.confidence`, and counts tasks. Its `summary` includes the comparison's.
         """
-        confidence = sum_confidence(
-            self._calls.suppliers,
-            has_warnings=self._job.comparison.has_warnings,
-            has_success=any(result.error is None for result in self._results.values()),
-        )
+        if self._agent is None or self.id is None:
+            return None
+        has_warnings = self._job.comparison.has_warnings
+        confidence = fetch_confidence(self._agent, self.id, self._results.values(), has_warnings)
         if confidence is None:
             return None
         sentences = [confidence["summary"], self.comparison["summary"]]

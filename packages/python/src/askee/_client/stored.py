@@ -9,16 +9,15 @@ of `askee run` have other names, and one result each.
 import contextlib
 import logging
 import os
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
 from .._agent import Agent
-from .._campaign import Campaign, Result
+from .._campaign import Campaign, Result, fetch_confidence
 from .._errors import AskeeError, escape_controls
 from .answers import MissingClass, count_answers, has_answers, read_answers
 from .api import CampaignSummary, JobLabels
-from .confidence import sum_confidence
 from .path_label import repeat_warnings
 from .positions import Positions, parse_positions
 from .recorded import point_to_plain_values, read_record
@@ -86,19 +85,11 @@ def results(
 
 
 def _read_job(agent: Agent, campaigns: list[CampaignSummary], classes: Iterable[type]) -> StoredResults:
-    suppliers: dict[Campaign, Collection[int]] = {}
-
-    def read_tasks() -> Iterator[tuple[str, Result, JobLabels]]:
-        for summary in campaigns:
-            campaign, tasks = _read_tasks(agent, summary)
-            suppliers[campaign] = {task.index for _, task in tasks}
-            yield from ((name, task, _labels_of(summary)) for name, task in tasks)
-
-    ordered, has_warnings = _collect(read_tasks(), classes)
-    has_success = any(result.error is None for result in ordered)
+    tasks = (task for summary in campaigns for task in _read_tasks(agent, summary))
+    ordered, has_warnings = _collect(tasks, classes)
     # The results are worth having without their figures.
     with contextlib.suppress(AskeeError):
-        ordered.confidence = sum_confidence(suppliers, has_warnings, has_success)
+        ordered.confidence = fetch_confidence(agent, campaigns[0]["id"], ordered, has_warnings)
     return ordered
 
 
@@ -216,18 +207,16 @@ def _name_of(campaign: CampaignSummary) -> str:
     return _labels_of(campaign).get("name", campaign["purpose"])
 
 
-def _read_tasks(agent: Agent, summary: CampaignSummary) -> tuple[Campaign, list[tuple[str, Result]]]:
-    """Waits for a campaign, and returns it with the name and result of each task that its job still uses."""
-    names = _fetch_task_names(agent, summary)
-    # `Campaign` expects the response to a submission and the tasks' inputs. To read results, these
-    # placeholders suffice.
-    submitted = {"id": summary["id"], "kind": _labels_of(summary).get("format", "program"), "advice": {}}
-    campaign = Campaign(agent, submitted, inputs=[b""] * summary["tasks"], only=names)
+def _read_tasks(agent: Agent, summary: CampaignSummary) -> Iterator[tuple[str, Result, JobLabels]]:
+    """Waits for a campaign, and yields the name, result and labels of each task that its job still uses."""
+    names, labels = _fetch_task_names(agent, summary), _labels_of(summary)
+    submitted = {"id": summary["id"], "kind": labels.get("format", "program")}
+    campaign = Campaign(agent, submitted, inputs=[None] * summary["tasks"], only=names)
     tasks: dict[int, Result] = {}
     while (task := campaign.next_update()) is not None:
         # A task's later result corrects its earlier one.
         tasks[task.index] = task
-    return campaign, [(name, tasks[index]) for index, name in names.items()]
+    yield from ((name, tasks[index], labels) for index, name in names.items())
 
 
 def _fetch_task_names(agent: Agent, campaign: CampaignSummary) -> dict[int, str]:

@@ -6,7 +6,7 @@ stored in the agent together with the runtime: the option `files`, the researche
 values, and perhaps a snapshot, which spares each task its imports. Any other large value goes with its task.
 """
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from .._campaign import Campaign
@@ -18,10 +18,9 @@ from .._shipping.files import Files, absolute_aliases, aliases_beside_modules
 from .._shipping.shipment import Parcel, Shipment
 from .api import Submission
 from .batches import Batch, shared_values
+from .group_campaigns import GroupCampaigns
 from .job import Job
-from .positions import format_positions
 from .request import Submitter
-from .resume.continuation import Group
 from .resume.fingerprint import digest_files, digest_of, digest_runtime
 from .runtime import CODE_FOLDER, SCRIPT, LocalRun, Runtime
 from .snapshot import snapshot_files
@@ -84,79 +83,56 @@ class Tasks:
         options += self._local_options(omitted, files)
         return self.runtime.run_locally(files, batch.parcel.pickled, options)
 
-    def submit(
-        self, submitter: Submitter, batches: Sequence[Batch], omitted: list[str], group: Group | None
-    ) -> Campaign:
+    def submit(self, campaigns: GroupCampaigns, batches: Sequence[Batch], omitted: list[str]) -> Campaign:
         """
-        Submits one campaign, with a task for each batch.
+        Submits one of the group's campaigns, with a task for each batch.
 
         :param omitted: the packages to leave out of the library
-        :param group: how a later run of the script recognizes the calls. None if the job cannot be continued
         """
         shared = self._sandbox_files(shared_values(self.shipment, batches), batches, omitted)
         imports = self.shipment.modules.imports
         options = store_options(omitted, imports, shared) if self.runtime.omittable else []
         contents = _Contents(batches, omitted, shared, options)
         try:
-            response = self._send(contents, submitter, group, refresh=False)
+            response = self._send(contents, campaigns, refresh=False)
         except AskeeError as error:
             if not error.code.startswith(_DROPPED_RUNTIME_ERRORS):
                 raise
-            response = self._send(contents, submitter, group, refresh=True)
-
-        def resend() -> None:
-            """Uploads the data again. The submitter from `for_repeating` creates no second campaign."""
-            self._send(contents, submitter.for_repeating(response), group=None, refresh=True)
-
-        # `Calls` keeps the real inputs. `Campaign` needs only the number of tasks.
-        placeholder_inputs = [b""] * len(batches)
-        campaign = Campaign(submitter.agent, response, placeholder_inputs, runs_function=True)
-        # The campaign calls `resend` if the agent reports that the data on its disk is damaged.
-        campaign._resend = resend
+            response = self._send(contents, campaigns, refresh=True)
+        submitter = campaigns.submitter
+        campaign = Campaign(submitter.agent, response, [None] * len(batches), runs_function=True)
+        # The campaign calls this if the agent reports that the data on its disk is damaged.
+        campaign._resend = lambda: submitter.repeat(response, lambda one: self._upload(contents, one, True))
         return campaign
 
-    def _send(
-        self, contents: _Contents, submitter: Submitter, group: Group | None, refresh: bool
-    ) -> Submission:
+    def _send(self, contents: _Contents, campaigns: GroupCampaigns, refresh: bool) -> Submission:
+        fields, tasks = self._upload(contents, campaigns.submitter, refresh)
+        work = [self._identify_program(contents), [batch.parcel.digest for batch in contents.batches]]
+        positions = [[item.index for item in batch.items] for batch in contents.batches]
+        return campaigns.submit(work, fields, list(zip(positions, tasks)))
+
+    def _upload(
+        self, contents: _Contents, submitter: Submitter, refresh: bool
+    ) -> tuple[dict[str, object], list[dict[str, object]]]:
         """
-        Uploads a campaign's data, and submits the campaign. The first campaign gives the job its id.
+        Stores a campaign's data in the agent. Returns the fields and the tasks of its submission.
 
         :param refresh: whether to upload the runtime even if this process has done so before
         """
-        job, batches = self.job, contents.batches
         memory_mb = submitter.plan["memoryMb"]
         stored = self.runtime.store(
             submitter.agent.control, memory_mb, contents.shared, refresh, contents.store_options
         )
-        tasks = [self._describe_task(submitter, batch.parcel, contents.shared) for batch in batches]
-        # The submitter derives the campaign's idempotency key from these digests.
-        work_digests = [self._identify_program(contents), [batch.parcel.digest for batch in batches]]
-        positions_by_task = [[item.index for item in batch.items] for batch in batches]
-        task_names = [format_positions(positions) for positions in positions_by_task]
-        function_name = getattr(batches[0].items[0].function, "__name__", "function")
-
-        def post(record: Callable[[str], None] | None = None) -> Submission:
-            """Submits the campaign. The continuation passes `record`, which writes to the job's ledger."""
-            return submitter.submit(
-                work=work_digests,
-                job=job.id,
-                names=task_names,
-                record=record,
-                program={"module": stored["module"], "shared": stored["shared"]},
-                label=f"{function_name}()",
-                args=[*self.runtime.args, SCRIPT],
-                env=self.runtime.env,
-                tasks=tasks,
-            )
-
-        with job.submitting:
-            if group is None:
-                response = post()
-            else:
-                # The continuation calls `post`, and records the campaign for a later run of the script.
-                response = job.continuation.submit(submitter, group, positions_by_task, post)
-            job.id = job.id or response["id"]
-        return response
+        function_name = getattr(contents.batches[0].items[0].function, "__name__", "function")
+        fields: dict[str, object] = {
+            "program": {"module": stored["module"], "shared": stored["shared"]},
+            "label": f"{function_name}()",
+            "args": [*self.runtime.args, SCRIPT],
+            "env": self.runtime.env,
+        }
+        return fields, [
+            self._describe_task(submitter, one.parcel, contents.shared) for one in contents.batches
+        ]
 
     def _describe_task(self, submitter: Submitter, parcel: Parcel, shared: Files) -> dict[str, object]:
         """Returns a task as a submission lists it, and uploads its large inputs."""

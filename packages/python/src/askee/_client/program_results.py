@@ -1,0 +1,150 @@
+"""
+Sends the inputs of a compiled program, and yields their results. (`calls.py` does this for a function.)
+
+`ProgramResults` looks like one `Campaign` to the script, but may read several. It first yields the results
+that earlier runs of the script have left, and then those of the inputs that this run has sent.
+"""
+
+import collections
+import os
+import warnings
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import cast
+
+from .._agent import local_path
+from .._campaign import Campaign, Result
+from .._errors import AskeeError
+from .._inputs import Input, read_common, read_file, read_input, same_name_error
+from .._shipping.files import state_of
+from .group_campaigns import GroupCampaigns
+from .positions import Positions
+from .progress import Progress
+from .request import Options, Submitter
+from .resume.continuation import Continuation, Group
+from .resume.fingerprint import digest_of
+
+#: Warnings name the script's line, whichever of this package's functions lie between.
+_PACKAGE_FOLDER = str(Path(__file__).parents[1])
+
+
+class ProgramResults(Campaign):
+    def __init__(
+        self,
+        program: str | os.PathLike[str] | bytes,
+        inputs: Sequence[Input],
+        words: Sequence[str],
+        placeholder: str,
+        options: Options,
+    ) -> None:
+        """Sends the inputs that no earlier run has sent. The arguments are those of `askee.map`."""
+        submitter = Submitter(options)
+        self._module = program if isinstance(program, bytes) else read_file(program)
+        self._name = "program" if isinstance(program, bytes) else Path(program).name.removesuffix(".wasm")
+        self._common = read_common(options.files)
+        self._words = words
+        self._placeholder = placeholder
+        _check_count(len(inputs), submitter.plan["maxTasks"])
+        # `only=()` keeps this object out of the report after Ctrl-C, which lists the real campaigns.
+        super().__init__(submitter.agent, {"id": "", "kind": "program"}, inputs, only=())
+        self._continuation = Continuation(options, is_whole_job=True)
+        self._campaigns = GroupCampaigns(self._continuation, submitter, runs_function=False)
+        #: The campaigns of this run that remain to be read, each with the positions of its inputs.
+        self._sent: collections.deque[tuple[Campaign, list[int]]] = collections.deque()
+
+        group = self._identify()
+        self._send(list(range(len(inputs))) if group is None else self._campaigns.join(group))
+        self.progress = Progress(len(inputs), options.progress)
+
+    def cancel(self, reason: str = "cancelled in Python") -> None:
+        """Cancels the remaining work. Results that were already accepted are kept."""
+        self._campaigns.cancel(reason)
+
+    def _schedule(self, change: dict[str, int]) -> None:
+        self._campaigns.schedule(change)
+
+    def _identify(self) -> Group | None:
+        """Returns the digests by which a later run recognizes the inputs, if it can."""
+        sources = [local_path(one) for one in self._inputs if not isinstance(one, (str, bytes))]
+        # A pipe can be read only once.
+        if not self._continuation.applies() or not all(path.is_file() for path in sources):
+            return None
+        digests = {
+            position: digest_of(self._file_name(one), state_of(read_input(one)))
+            for position, one in enumerate(self._inputs)
+        }
+        common = [(path, state_of(content)) for path, content in self._common.items()]
+        context = digest_of(state_of(self._module), self._name, self._words, self._placeholder, common)
+        return Group(digests, context, sources=sources)
+
+    def _file_name(self, given: Input) -> str | None:
+        """Returns the name of an input's file in its task, or None if it is the standard input."""
+        if not any(self._placeholder in word for word in self._words):
+            return None
+        return "input" if isinstance(given, (str, bytes)) else Path(given).name
+
+    def _send(self, positions: list[int]) -> None:
+        self._campaigns.send(positions, self._post)
+        self.id = cast(str, self._continuation.id)
+
+    def _post(self, positions: list[int]) -> Campaign:
+        submitter = self._campaigns.submitter
+        fields, tasks = self._upload(submitter, positions)
+        placed = [([position], task) for position, task in zip(positions, tasks)]
+        submitted = self._campaigns.submit([fields, placed], fields, placed)
+        for text in submitted["warnings"]:
+            warnings.warn(f"{self._name}: {text}", skip_file_prefixes=(_PACKAGE_FOLDER,), stacklevel=2)
+        campaign = Campaign(submitter.agent, submitted, [self._inputs[at] for at in positions])
+        campaign._resend = lambda: submitter.repeat(submitted, lambda other: self._upload(other, positions))
+        self._sent.append((campaign, positions))
+        return campaign
+
+    def _upload(
+        self, submitter: Submitter, positions: list[int]
+    ) -> tuple[dict[str, object], list[dict[str, object]]]:
+        """Stores the program and the large inputs. Returns the fields and the tasks of their submission."""
+        files = {path: submitter.content(content) for path, content in self._common.items()}
+        tasks = [self._describe_task(submitter, self._inputs[position]) for position in positions]
+        program = submitter.upload(self._module)
+        return {"program": program, "args": [self._name, *self._words], "files": files}, tasks
+
+    def _describe_task(self, submitter: Submitter, given: Input) -> dict[str, object]:
+        content, file = submitter.content(read_input(given)), self._file_name(given)
+        if file is None:
+            return {"stdin": content}
+        if file in self._common:
+            raise same_name_error(file)
+        words = [word.replace(self._placeholder, file) for word in self._words]
+        return {"args": [self._name, *words], "files": {file: content}}
+
+    def _follow(self) -> Iterator[Result]:
+        """Yields the remaining results. After an interruption, `Campaign.next_update` calls it again."""
+        campaigns = self._campaigns
+        while campaigns.rejected or campaigns.reused or self._sent:
+            if campaigns.rejected and self._continuation.is_cancelled:
+                position, _ = campaigns.rejected.popitem()
+                yield Result(position, self._inputs[position], error="cancelled", _is_own_failure=False)
+            elif campaigns.should_resend_now():
+                self._send(sorted(campaigns.rejected))
+                campaigns.rejected.clear()
+            elif campaigns.reused:
+                yield from campaigns.receive_reused(self._place, self.progress)
+            else:
+                campaign, positions = self._sent[0]
+                campaign.progress = self.progress
+                while (task := campaign.next_update()) is not None:
+                    yield from self._place(task, [positions[task.index]])
+                self._sent.popleft()
+
+    def _place(self, task: Result, positions: Positions) -> list[Result]:
+        """Returns the result of a task's only input, with the index that it has in this run."""
+        return [replace(task, index=at, input=self._inputs[at]) for at in positions if at is not None]
+
+
+def _check_count(count: int, limit: int) -> None:
+    if count == 0:
+        raise AskeeError("askee/no-inputs", "there are no inputs: the program would never run")
+    if count > limit:
+        text = f"there are {count} inputs, but one call takes at most {limit}: call map for each part"
+        raise AskeeError("askee/too-many-inputs", text)
