@@ -1,10 +1,9 @@
 /** Chooses and caches the snapshots from which a function's tasks start: docs/internals/execution.md, "Python snapshots". */
-import { createHash, randomUUID } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { assertDiskSpace, orUndefined, renameWithRetrySync } from '@askee/core'
-import { encodeSnapshot, readAddedMemory } from '@askee/wasm'
 import { tryStat } from '../inputs/files.ts'
 
 /** Of these packages, the subpackages that a job uses are preloaded too. */
@@ -37,20 +36,22 @@ export interface Snapshot {
   readonly path: string
   readonly modules: readonly string[]
   readonly state: 'cached' | 'skipped' | 'missing'
+  /** The bytes by which a cached snapshot grows a task's memory. */
+  readonly addedBytes: number
 }
 
 export class SnapshotCache {
   /** The memory that each snapshot adds to a task. Only a snapshot whose checksum was verified has an entry. */
   readonly #addedBytes = new Map<string, number>()
 
-  find({ folder, code, imports, maySkip }: SnapshotNeed): Snapshot & { addedBytes: number } {
+  async find({ folder, code, imports, maySkip }: SnapshotNeed): Promise<Snapshot> {
     const modules = selectModules(imports)
     const name = createHash('sha256')
       .update(JSON.stringify([code, modules]))
       .digest('hex')
       .slice(0, 32)
     const path = join(folder, `${name}.snapshot`)
-    const addedBytes = this.#open(path)
+    const addedBytes = await this.#open(path)
     if (addedBytes !== undefined) return { path, modules, state: 'cached', addedBytes }
     const isSkipped = maySkip && !existsSync(path) && !existsSync(path + USED_SUFFIX)
     if (isSkipped) markAsUsed(path)
@@ -62,7 +63,8 @@ export class SnapshotCache {
    * @param saved the folder with the memories that the runtime has saved
    * @throws AskeeError `file/disk-full`
    */
-  store(path: string, saved: string): void {
+  async store(path: string, saved: string): Promise<void> {
+    const { encodeSnapshot } = await import('@askee/wasm')
     const read = (name: string): Buffer => readFileSync(join(saved, name))
     const snapshot = Buffer.concat([
       ...encodeSnapshot(read('.askee-before'), read('.askee-after')),
@@ -71,7 +73,7 @@ export class SnapshotCache {
     snapshot.writeUInt32LE(computeChecksum(snapshot), snapshot.length - CHECKSUM_BYTES)
     assertDiskSpace(path, snapshot.length)
     markAsUsed(path)
-    const partial = `${path}.${randomUUID()}`
+    const partial = `${path}.${process.pid}`
     try {
       writeFileSync(partial, snapshot)
       renameWithRetrySync(partial, path)
@@ -83,12 +85,13 @@ export class SnapshotCache {
   }
 
   /** Returns the memory that an intact snapshot adds, and postpones its eviction. */
-  #open(path: string): number | undefined {
+  async #open(path: string): Promise<number | undefined> {
     if (!existsSync(path)) return undefined
     if (!this.#addedBytes.has(path)) {
       const snapshot = readFileSync(path)
       const end = snapshot.length - CHECKSUM_BYTES
       if (end <= 0 || snapshot.readUInt32LE(end) !== computeChecksum(snapshot)) return undefined
+      const { readAddedMemory } = await import('@askee/wasm')
       this.#addedBytes.set(path, readAddedMemory(snapshot))
       orUndefined(() => markAsUsed(path))
     }

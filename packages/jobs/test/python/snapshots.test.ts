@@ -15,9 +15,9 @@ function createCache() {
   /** Looks as a new process does. */
   const find = (imports: string[], maySkip = false) =>
     new SnapshotCache().find({ folder, code: '', imports, maySkip })
-  const make = (...imports: string[]): string => {
-    const { path } = find(imports)
-    new SnapshotCache().store(path, folder)
+  const make = async (...imports: string[]): Promise<string> => {
+    const { path } = await find(imports)
+    await new SnapshotCache().store(path, folder)
     return path
   }
   return { folder, find, make }
@@ -42,34 +42,37 @@ it.for([[[]], [[0]], [[16_383, 16_384, 3 * PAGE - 1]], [[5, 3 * PAGE, 5 * PAGE -
   },
 )
 
-it('WSM-11 similar jobs share a snapshot, which has the private modules that they use', () => {
+it('WSM-11 similar jobs share a snapshot, which has the private modules that they use', async () => {
   const { find } = createCache()
-  expect(find(['sklearn.svm.SVC', 'json'])).toEqual(
-    find(['sklearn.tree', 'scipy.stats', 'pandas', 'numpy.linalg']),
+  expect(await find(['sklearn.svm.SVC', 'json'])).toEqual(
+    await find(['sklearn.tree', 'scipy.stats', 'pandas', 'numpy.linalg']),
   )
-  expect(find(['scipy.fft']).path).not.toBe(find(['scipy.stats']).path)
-  expect(find(['scipy._lib._util']).modules).toContain('scipy._lib._util')
+  expect((await find(['scipy.fft'])).path).not.toBe((await find(['scipy.stats'])).path)
+  expect((await find(['scipy._lib._util'])).modules).toContain('scipy._lib._util')
 })
 
-it('WSM-11 only an intact snapshot is used, and using it leaves its time unchanged', () => {
+it('WSM-11 only an intact snapshot is used, and using it leaves its time unchanged', async () => {
   const { find, make } = createCache()
-  const path = make()
+  const path = await make()
   const { mtimeMs } = statSync(path)
-  expect(find([])).toMatchObject({ state: 'cached', addedBytes: PAGE })
+  expect(await find([])).toMatchObject({ state: 'cached', addedBytes: PAGE })
   expect(statSync(path).mtimeMs).toBe(mtimeMs)
   for (const damaged of [readFileSync(path).fill('y', PAGE, PAGE + 1), '']) {
     writeFileSync(path, damaged)
-    expect(find([], true).state).toBe('missing')
+    expect((await find([], true)).state).toBe('missing')
   }
 })
 
-it('WSM-11 a single task gets a snapshot only if its imports were needed before', () => {
+it('WSM-11 a single task gets a snapshot only if its imports were needed before', async () => {
   const { find } = createCache()
-  expect([find(['numpy'], true).state, find(['numpy'], true).state]).toEqual(['skipped', 'missing'])
+  expect([(await find(['numpy'], true)).state, (await find(['numpy'], true)).state]).toEqual([
+    'skipped',
+    'missing',
+  ])
 })
 
-it('WSM-11 the cache of snapshots is bounded', () => {
+it('WSM-11 the cache of snapshots is bounded', async () => {
   const { folder, make } = createCache()
-  for (let number = 0; number < 14; number++) make(`scipy.part${number}`)
+  for (let number = 0; number < 14; number++) await make(`scipy.part${number}`)
   expect(globSync('*.snapshot', { cwd: folder })).toHaveLength(12)
 })
