@@ -5,7 +5,7 @@ type Edit = readonly [file: string, correct: string, faulty: string]
 const COORDINATOR = 'packages/requester/src/coordinator'
 const CPU_SHARE = 'packages/requester/src/referee/cpu-share.ts'
 
-/** Faults of releases 0.2.0 and 0.4.0, and three that a review has tried, each as edits of today's source. They are the fuzzer's controls. */
+/** Faults that were once released, and three that a review has tried, each as edits of today's source. They are the fuzzer's controls. */
 export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
   'false-failures': [
     [`${COORDINATOR}/leases/failures.ts`, 'if (failures === null) return false', 'return false'],

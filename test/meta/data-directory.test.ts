@@ -5,7 +5,7 @@ import { REFERENCE_PAGE, renderDataDirectoryReference } from '../../scripts/data
 import { listProjectFiles } from '../../scripts/test-names.ts'
 import { observeSelections } from '../fixtures/data-selections.ts'
 
-/** The intended differences from 0.5.0: files, with the words that their lines in released-files.txt lose and gain. */
+/** The intended differences from the recorded treatment: files, with the words that their lines in released-files.txt lose and gain. */
 const CHANGES: readonly { files: RegExp; lose?: string; gain?: string }[] = [
   // An update no longer copies what its trial does not need and a rollback never restores.
   { files: /^(window-jobs|proofs|\.askee-try|keys\.restoring)\//, lose: 'copy' },
@@ -38,7 +38,7 @@ const JOINED_NAME = /join\((?:paths\.directory|(?:\w+\.)*(?:data|dataDirectory))
 
 describe('the table of the data directory', () => {
   it.for(SECTIONS.map(({ release }, index) => [release, index] as const))(
-    'STO-2 UPD-1 selects the same files as 0.5.0 in the format %s, except for the named changes',
+    'STO-2 UPD-1 selects the recorded files in the format %s, except for the named changes',
     async ([, index]) => {
       const lines = SECTIONS.slice(0, index + 1).flatMap((section) => section.lines)
       const observed = await observeSelections(lines.map(([file = '']) => file))

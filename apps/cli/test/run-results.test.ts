@@ -247,7 +247,7 @@ describe('askee run with an existing output folder', () => {
     expect(results()).toEqual({ 'x/a.out': 'old', 'y/a.out': 'old', 'y/b.out': '3', 'y/c.out': '4' })
   })
 
-  it('CMP-9 keeps the results of repeated rows whose random seeds release 0.1.0 derived from one number', async () => {
+  it('CMP-9 keeps the results of repeated rows whose random seeds were derived from one number', async () => {
     const { run, write, at, agent } = await createResearcherFixture({ a: '1', 't.csv': 'x\n7\n7\n' })
     const words = ['--params', at('t.csv'), '--sweep', 'n=1,1,2', '--', '{x}', '{n}']
     await run(['a'], ...words)

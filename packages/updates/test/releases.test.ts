@@ -115,7 +115,7 @@ describe('releases', () => {
 })
 
 describe('attacks from the TUF specification', () => {
-  /** A copy of the repository from when 0.2.0 was the newest release. */
+  /** A copy of the repository from before the newest release. */
   let older: string
   const put = (from: string, to: string): void =>
     cpSync(join(older, 'metadata', from), join(published.folder, 'metadata', to))

@@ -309,7 +309,6 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
       await client.startJob(id, { ...settings, args: [argument], name: 'Named' })
       await expect.poll(() => client.job(id)).toMatchObject({ state: 'ended', failed: 1 })
     }
-    // Version 0.3.0 refuses settings with another field.
     expect(Object.keys((await client.job(id)).settings ?? {}).sort()).toEqual([
       'args',
       'f',
