@@ -43,8 +43,10 @@ export const PROTOCOL_FEATURES = [
 
 export type ProtocolFeature = (typeof PROTOCOL_FEATURES)[number]
 
-/** A flag of every worker after 0.7.0. Without it, the requester asks for the version, which the features do not show. */
+/** A flag of every node after 0.7.0. The features do not show the release, so a node without it is asked. */
 export const RECENT_RELEASE_FLAG = 'after-0.7'
+/** A requester states no version. The mesh serves this protocol since 0.7.0, and an empty request has no effect. */
+export const RELEASE_PROBE_PROTOCOL = '/askee/connection/port/1'
 /** A flag in an offer's feature list. It allows the requester to publish reports on the offering node's reliability. */
 export const ALLOWS_TRUST_REPORTS_FLAG = 'conduct-told'
 /** A flag that also allows zone notices about the node, and proofs of its wrong results. */

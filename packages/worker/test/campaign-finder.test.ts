@@ -1,3 +1,4 @@
+import { RELEASE_PROBE_PROTOCOL } from '@askee/compute-protocol/features'
 import { AskeeError, encode, type NodeId, silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { expect, it } from 'vitest'
@@ -11,7 +12,8 @@ async function pollForAnHour(spreadAt: (minute: number) => number, status = 'adm
   const clock = new VirtualTime()
   const asked: number[] = []
   let minute = 0
-  const request = async () => {
+  const request = async (_: NodeId, protocol: string) => {
+    if (protocol === RELEASE_PROBE_PROTOCOL) return new Uint8Array()
     if (asked.push(minute) <= failures) throw new AskeeError('mesh/unsupported-protocol', 'still starting')
     return encode({
       manifests: [],
@@ -63,7 +65,8 @@ it.each([
 ])('NET-7 a volunteer asks %s', async (_, answers: boolean[], expected) => {
   const clock = new VirtualTime()
   let asked = 0
-  const request = async () => {
+  const request = async (_: NodeId, protocol: string) => {
+    if (protocol === RELEASE_PROBE_PROTOCOL) return new Uint8Array()
     if (!answers[asked++]) throw new AskeeError('mesh/unsupported-protocol', 'no handler')
     const status = 'admitted'
     return encode({ manifests: [], spread: 0, status, standing: { status, until: null }, inherited: null })

@@ -7,6 +7,7 @@ import {
   missingFeatures,
   OLDEST_PEER_VERSION,
   PROTOCOL_FEATURES,
+  RECENT_RELEASE_FLAG,
 } from '@askee/compute-protocol/features'
 import { baseManifestOf, isFromFuture, requiredFeatures } from '@askee/compute-protocol/manifest'
 import {
@@ -55,7 +56,7 @@ export function registerRequesterHandlers(ctx: HandlerContext): (() => void)[] {
   return [
     handle('offer', async (from, body) => {
       await handleOffer(ctx, from, decode(body, offerSchema, PROTOCOL_LIMITS.offer.maxRequestBytes))
-      return encode({ features: [...PROTOCOL_FEATURES] })
+      return encode({ features: [...PROTOCOL_FEATURES, RECENT_RELEASE_FLAG] })
     }),
     handle('paused', async (from, body) => {
       const notice = decode(body, pausedNoticeSchema, PROTOCOL_LIMITS.paused.maxRequestBytes)

@@ -1,4 +1,8 @@
-import { PROTOCOL_FEATURES, RECENT_RELEASE_FLAG } from '@askee/compute-protocol/features'
+import {
+  PROTOCOL_FEATURES,
+  RECENT_RELEASE_FLAG,
+  RELEASE_PROBE_PROTOCOL,
+} from '@askee/compute-protocol/features'
 import {
   chooseManifestVersion,
   requiredFeatures,
@@ -6,7 +10,7 @@ import {
   verifyManifest,
 } from '@askee/compute-protocol/manifest'
 import { offerSchema } from '@askee/compute-protocol/messages'
-import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
 import {
   CAMPAIGN_TOPIC,
   CAMPAIGN_TOPIC_V2,
@@ -16,7 +20,7 @@ import {
 import { decode, encode, type Mesh } from '@askee/core'
 import { overrideMethods, seededRandom, VirtualTime } from '@askee/core/testing'
 import { createIdentity, signDocument } from '@askee/keys'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { createRequester } from '../../src/requester.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 
@@ -32,6 +36,17 @@ const listing =
       },
     })
 const without = (...names: string[]) => listing((all) => all.filter((name) => !names.includes(name)))
+/** Wraps a requester's mesh so that its responses to offers list these features. */
+const respondingWith =
+  (features: readonly string[]) =>
+  (mesh: Mesh): Mesh =>
+    overrideMethods(mesh, {
+      handle: (protocol, limits, handler) =>
+        mesh.handle(protocol, limits, async (request) => {
+          const response = await handler(request)
+          return protocol === COMPUTE_PROTOCOL_IDS.offer ? encode({ features }) : response
+        }),
+    })
 
 let cluster: Cluster
 afterEach(() => cluster?.stop())
@@ -83,18 +98,44 @@ describe('protocol features', () => {
     expect(tasks[0]?.state).toBe('accepted')
   })
 
-  it('CMP-10 GOV-10 both sides see why a requester that lacks a required feature gets no work', async () => {
+  it('CMP-10 a worker accepts a requester of 0.7.0, and probes it once', async () => {
     cluster = new Cluster()
-    const features = PROTOCOL_FEATURES.filter((name) => name !== 'disk-full')
-    const requester = await cluster.requester(':memory:', {}, (mesh) =>
-      overrideMethods(mesh, {
-        handle: (protocol, limits, handler) =>
-          mesh.handle(protocol, limits, async (request) => {
-            const response = await handler(request)
-            return protocol === COMPUTE_PROTOCOL_IDS.offer ? encode({ features }) : response
-          }),
-      }),
-    )
+    const requester = await cluster.requester(':memory:', {}, respondingWith(PROTOCOL_FEATURES))
+    const probed = vi.fn(async () => new Uint8Array())
+    requester.mesh.handle(RELEASE_PROBE_PROTOCOL, PROTOCOL_LIMITS.claims, probed)
+    await cluster.volunteer()
+    for (const count of [1, 2]) {
+      const { tasks } = await requester.wait(await requester.submit(createCampaignSpec(count, { f: 0 })))
+      expect(tasks[0]?.state).toBe('accepted')
+    }
+    expect(probed).toHaveBeenCalledOnce()
+  })
+
+  it.for([
+    ['outdated', 'compute/project-outdated'],
+    ['starting', 'mesh/unsupported-protocol'],
+  ] as const)(
+    'GOV-10 a worker reports a project that takes no application and is %s with %s',
+    async ([state, code]) => {
+      cluster = new Cluster()
+      const mesh = await cluster.node(cluster.requesterIdentity)
+      if (state === 'starting')
+        mesh.handle(RELEASE_PROBE_PROTOCOL, PROTOCOL_LIMITS.claims, async () => new Uint8Array())
+      const errors: unknown[] = []
+      await cluster.volunteer(undefined, {
+        asksForCampaigns: true,
+        onOffer: (_, error) => void errors.push(error),
+      })
+      await cluster.eventually(() => errors.slice(0, 2)).toMatchObject([{ code }, { code }])
+    },
+  )
+
+  it.for([
+    ['lacks a required feature', PROTOCOL_FEATURES.filter((name) => name !== 'disk-full')],
+    ['has all features, but is older than 0.7.0', PROTOCOL_FEATURES],
+  ] as const)('CMP-10 GOV-10 both sides see why a requester that %s gets no work', async ([, features]) => {
+    cluster = new Cluster()
+    const requester = await cluster.requester(':memory:', {}, respondingWith(features))
     const errors: unknown[] = []
     await cluster.volunteer(undefined, { onOffer: (_, error) => void (error && errors.push(error)) })
     // A first assignment may overtake the response that lists the features, so there are more tasks than it holds.

@@ -17,6 +17,7 @@ import type { z } from 'zod'
 import type { WorkerCredentials } from '../components.ts'
 import type { WorkerContext } from '../context.ts'
 import { CREDENTIALS_CHECK_PERIOD, MAX_LISTING_REFRESH, MIN_LISTING_REFRESH } from '../timing.ts'
+import { outdatedRequesterError, probeIsOutdated } from './requester-release.ts'
 import { retryWhileBusy } from './retry.ts'
 
 /** Further requests wait for the next poll, to stay within the requester's rate limit. */
@@ -46,6 +47,8 @@ interface Retry {
   readonly delay: Milliseconds
   /** Whether the requester could not store the application, as with a full disk. */
   readonly isUnstored: boolean
+  /** Whether its release is unsupported. It is probed only once, because it penalizes that request too. */
+  readonly isOutdated: boolean
 }
 
 /**
@@ -206,15 +209,17 @@ export class CampaignFinder {
       })
       onOffer?.({ requester: peer })
     } catch (error) {
-      onOffer?.({ requester: peer }, error)
+      const isUnsupported = !this.#capable.has(peer) && refusalCodeOf(error) === 'mesh/unsupported-protocol'
+      const isOutdated =
+        isUnsupported && (this.#retries.get(peer)?.isOutdated || (await probeIsOutdated(this.#context, peer)))
+      onOffer?.({ requester: peer }, isOutdated ? outdatedRequesterError() : error)
       // Without an application, the requester would never notify this node of its standing.
       if (mesh.isConnected(peer)) {
-        const isUnsupported = !this.#capable.has(peer) && refusalCodeOf(error) === 'mesh/unsupported-protocol'
         const last =
           this.#retries.get(peer)?.delay ?? (isUnsupported ? UNSUPPORTED_RETRY_DELAY : init.retryDelay)
         const isUnstored = refusalCodeOf(error) === 'compute/journal'
         const delay = Math.min(isUnstored ? MINUTE : MAX_LISTING_REFRESH, 2 * last)
-        this.#retries.set(peer, { at: clock.monotonic() + delay, delay, isUnstored })
+        this.#retries.set(peer, { at: clock.monotonic() + delay, delay, isUnstored, isOutdated })
       }
       logger.debug({ peer, error: errorText(error) }, 'the jobs of a requester were not listed')
     } finally {

@@ -1,14 +1,12 @@
 import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
 import { isBeacon } from '@askee/compute-protocol/admission'
 import { signSoftwareClaims } from '@askee/compute-protocol/claims'
-import { OUTDATED_PROJECT_CODE } from '@askee/compute-protocol/failure-codes'
 import {
   ALLOWS_RECORDS_FLAG,
   ALLOWS_TRUST_REPORTS_FLAG,
   ALLOWS_ZONE_NOTICES_FLAG,
   BASE_FEATURES,
   missingFeatures,
-  OLDEST_PEER_VERSION,
   PROTOCOL_FEATURES,
   RECENT_RELEASE_FLAG,
 } from '@askee/compute-protocol/features'
@@ -47,6 +45,7 @@ import { hasWorkBuffer } from '../init.ts'
 import { isAllowed } from '../limits/clauses.ts'
 import { findCoveringConsent } from '../limits/consent-admission.ts'
 import { ANNOUNCEMENT_TTL, MAX_OFFER_REFRESH, MIN_OFFER_REFRESH } from '../timing.ts'
+import { outdatedRequesterError, probeIsOutdated } from './requester-release.ts'
 import { retryWhileBusy } from './retry.ts'
 
 /** Approximate size of an offer and its response, without the token. */
@@ -63,11 +62,6 @@ const MAX_REGISTRATIONS = 256
 const REFRESH_PER_SPREAD = 5
 
 type Release = 'supported' | 'outdated'
-
-function outdatedRequesterError(): AskeeError {
-  const message = `the project runs an Askee older than ${OLDEST_PEER_VERSION}: ask its researcher to update`
-  return new AskeeError(OUTDATED_PROJECT_CODE, message)
-}
 
 /** An offer or a pause notice that a requester has accepted. */
 interface Registration {
@@ -267,6 +261,13 @@ export class OfferService {
     this.#registrations.set(id, { requester, terms, sentAt: this.#context.clock.monotonic(), refreshAfter })
   }
 
+  async #isOutdated(requester: NodeId, features: readonly string[]): Promise<boolean> {
+    if (missingFeatures(BASE_FEATURES, features).length > 0) return true
+    if (features.includes(RECENT_RELEASE_FLAG)) return false
+    const known = this.releaseOf(requester)
+    return known === undefined ? probeIsOutdated(this.#context, requester) : known === 'outdated'
+  }
+
   /** Sends an offer, or a notice if the worker is paused. */
   async #send(signed: SignedManifest, timeout: Milliseconds, signal: AbortSignal): Promise<void> {
     const { mesh, consents, executor, prover, bandwidth, leases, init, isPaused } = this.#context
@@ -309,7 +310,7 @@ export class OfferService {
       const offer: Offer = { v: 2, campaign, token, capabilities, features }
       const body = await request('offer', offer)
       const response = decode(body, offerResponseSchema, PROTOCOL_LIMITS.offer.maxResponseBytes)
-      const isOutdated = missingFeatures(BASE_FEATURES, response.features).length > 0
+      const isOutdated = await this.#isOutdated(requester, response.features)
       this.#releases.set(requester, isOutdated ? 'outdated' : 'supported')
       if (isOutdated) throw outdatedRequesterError()
       this.#register(signed, terms)
