@@ -21,7 +21,7 @@ export const DEFAULT_TIMES = {
 export interface QueueTimeouts {
   /** The age from which a buffered lease is stored on disk and outlasts a pause. */
   readonly retainAfter: Milliseconds
-  /** How long a renewable lease that is not buffered stays in the queue before it is handed back. */
+  /** How long a lease that is not buffered stays in the queue before it is handed back. */
   readonly maxQueueWait: Milliseconds
   /** How long such a lease waits for a slot after a slow download, during which another task took its slot. */
   readonly maxSlotWait: Milliseconds

@@ -123,7 +123,7 @@ const assign = fc.tuple(campaigns, ids, fc.nat(3), fc.boolean()).map(
   ([campaign, lease, task, isBuffered]): Action =>
     (driver) => {
       driver.feed(assignment(campaign, lease, task))
-      driver.feed({ type: 'renewable', leases: [lease], isBuffered })
+      if (isBuffered) driver.feed({ type: 'buffered', leases: [lease] })
     },
 )
 const advance = fc.tuple(fc.nat(), fc.nat(3)).map(

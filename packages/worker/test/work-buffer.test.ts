@@ -56,7 +56,7 @@ function assign(campaign: string, tasks: number[], { isBuffered = true, sharedBy
     module: 'm' as Digest,
   }
   feed({ type: 'assigned', ...about, ...limits, shared, refusal: null, leases })
-  feed({ type: 'renewable', leases: leases.map(({ lease }) => lease), isBuffered })
+  if (isBuffered) feed({ type: 'buffered', leases: leases.map(({ lease }) => lease) })
 }
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, i) => i)

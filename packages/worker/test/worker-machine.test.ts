@@ -235,7 +235,7 @@ describe('the worker state machine', () => {
     now += 5000
     assign(['4'])
     feed({ type: 'started', now, lease: '4' as LeaseId })
-    feed({ type: 'sweep', now: now + 5000 })
+    feed({ type: 'sweep', now: state.leases.get('4' as LeaseId)?.deadline ?? 0 })
     expect(state.failed).toBe(1)
   })
 
@@ -253,7 +253,6 @@ describe('the worker state machine', () => {
 
   it('CMP-4 extends its unexpired leases by as long as the machine was asleep', () => {
     assign(['1'])
-    feed({ type: 'started', now, lease: '1' as LeaseId })
     now += 50_000
     feed({ type: 'slept', now, span: 49_900 })
     expect(feed({ type: 'sweep', now })).toEqual([])

@@ -301,14 +301,8 @@ export class SimulatedWorker {
       outputBytes: 64,
       leases: leases.map((lease) => ({ ...lease, inputBytes: 8 })),
     })
-    const isBuffered = this.#world.hasBuffers
-    if (this.#owner.longRunner !== null || isBuffered)
-      this.#step({
-        type: 'renewable',
-        now: this.#owner.now(),
-        leases: leases.map(({ lease }) => lease),
-        isBuffered,
-      })
+    if (this.#world.hasBuffers)
+      this.#step({ type: 'buffered', now: this.#owner.now(), leases: leases.map(({ lease }) => lease) })
     return effects.find((effect) => effect.type === 'answer')?.refused ?? []
   }
 

@@ -37,7 +37,6 @@ export function acceptAssignment(state: WorkerState, event: Assigned, effects: W
         bytes: sizeOf(event, offered),
         peakBytes: 0,
         startOrder: null,
-        isRenewable: false,
         isBuffered: false,
         stage: 'queued',
         since: event.now,

@@ -93,8 +93,8 @@ export type WorkerEvent = { readonly now: Timestamp } & (
   | ({ readonly type: 'settled'; readonly from: NodeId } & Readonly<Omit<Settlement, 'v'>>)
   /** The machine slept or its clock changed: no task could run for `span` milliseconds. */
   | { readonly type: 'slept'; readonly span: number }
-  /** Marks leases as renewable: their requesters extend them as long as their tasks make progress. */
-  | { readonly type: 'renewable'; readonly leases: readonly LeaseId[]; readonly isBuffered?: boolean }
+  /** These leases may wait in the work buffer. */
+  | { readonly type: 'buffered'; readonly leases: readonly LeaseId[] }
   /** Checks for expired leases. One that waits for data loses no time while its requester is among `downloading`. */
   | { readonly type: 'sweep'; readonly downloading?: ReadonlySet<NodeId> }
 )

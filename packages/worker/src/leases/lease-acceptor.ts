@@ -70,7 +70,7 @@ export function acceptLeases(
     })
   }
   leases.runEffects(effects)
-  leases.step({ type: 'renewable', now, leases: [...accepted], isBuffered: hasWorkBuffer(context.init) })
+  if (hasWorkBuffer(context.init)) leases.step({ type: 'buffered', now, leases: [...accepted] })
   const repeated = finished.map(({ lease }) => ({ lease, code: 'compute/duplicate' }))
   return { accepted: [...accepted], refused: [...(answer?.refused ?? []), ...repeated] }
 }

@@ -23,15 +23,9 @@ interface LeaseTerms {
   readonly startOrder: number | null
   /** When the lease entered its stage. */
   since: Timestamp
+  /** Whether it may wait without a time limit. The requester recalls it if another node is idle. */
+  isBuffered: boolean
 }
-
-/**
- * The requester extends a renewable lease while its task makes progress. It lets a buffered one wait without a time limit too,
- * and recalls it if another node is idle.
- */
-type Renewal =
-  | { readonly isRenewable: false; readonly isBuffered: false }
-  | { readonly isRenewable: true; readonly isBuffered: boolean }
 
 /** The package's README describes the stages. */
 type Stage =
@@ -45,17 +39,13 @@ type Stage =
       receipts: readonly Digest[]
     }
 
-export type WorkerLease = LeaseTerms & Renewal & Stage
+export type WorkerLease = LeaseTerms & Stage
 
 type Staged = Pick<WorkerLease, 'stage'>
 
 /** Changes a lease's stage. A lease keeps its identity, which distinguishes it from a later lease with the same id. */
 export function move(lease: WorkerLease, stage: Stage, now: Timestamp): void {
   Object.assign(lease, stage, { since: now })
-}
-
-export function setRenewal(lease: WorkerLease, renewal: Renewal): void {
-  Object.assign(lease, renewal)
 }
 
 export function isQueued({ stage }: Staged): boolean {

@@ -19,15 +19,7 @@ import {
 import { isRetained, selectLeasesToEnd, WORKER_PAUSED_CODE } from '../protocol/admitted.ts'
 import { acceptAssignment } from './assignment.ts'
 import type { WorkerEffect, WorkerEvent } from './events.ts'
-import {
-  isActive,
-  isCommitted,
-  isQueued,
-  isWaitingInBuffer,
-  move,
-  setRenewal,
-  type WorkerLease,
-} from './lease.ts'
+import { isActive, isCommitted, isQueued, isWaitingInBuffer, move, type WorkerLease } from './lease.ts'
 import type { WorkerState } from './state.ts'
 
 export interface WorkerStep {
@@ -147,8 +139,8 @@ const HANDLERS: { readonly [Type in WorkerEvent['type']]: Handler<Type> } = {
       }
     }
   },
-  renewable(state, { leases, isBuffered = false }) {
-    for (const lease of leasesOf(state, leases)) setRenewal(lease, { isRenewable: true, isBuffered })
+  buffered(state, { leases }) {
+    for (const lease of leasesOf(state, leases)) lease.isBuffered = true
   },
 }
 
@@ -337,12 +329,12 @@ function expiryOf(
     unreachable.has(lease.requester) ||
     isWaitingInBuffer(lease) ||
     lease.stage === 'finished'
-  if (isWaiting || (lease.isRenewable && lease.stage === 'running')) {
+  if (isWaiting || lease.stage === 'running') {
     const renewal = isWaiting ? lease.duration : config.leaseSlack
     lease.expires = Math.min(lease.deadline, Math.max(lease.expires, now + renewal))
     return now >= lease.deadline ? 'compute/expired' : null
   }
-  const waited = lease.isRenewable ? now - lease.since : Number.NEGATIVE_INFINITY
+  const waited = now - lease.since
   if (isQueued(lease) && waited >= timeouts.maxQueueWait) return 'compute/queued'
   if (lease.stage === 'ready' && waited >= timeouts.maxSlotWait) return 'compute/queued'
   return now >= lease.expires ? 'compute/expired' : null

@@ -12,7 +12,7 @@ import type { WorkerLease } from './state.ts'
 export async function restoreLeases(context: ExecutionContext): Promise<void> {
   const { journal, saved } = context
   const stored = new Map((await journal.restore()).map((record) => [record.lease, record]))
-  // Earlier versions stored a lease only with its checkpoint.
+  // A lease that the journal does not retain is stored only with its checkpoint.
   for (const { manifest, left, ...task } of saved.read()) {
     if (stored.has(task.lease) || journal.isDeferred(task.lease)) continue
     const unknown = { checkpoint: null, isBuffered: false, receipts: [], result: null }
@@ -69,7 +69,6 @@ function toLease({ signed, bytes, result, ...record }: RestoredLease, now: Times
       (result?.outputBytes ?? (bytes?.byteLength ?? 0) + reservedOutputBytes(manifest)),
     peakBytes: 0,
     startOrder: null,
-    isRenewable: true,
     isBuffered: record.isBuffered === true,
     ...(result === null
       ? { stage: 'queued' }

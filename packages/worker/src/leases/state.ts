@@ -81,7 +81,7 @@ export interface WorkerConfig
   extends Required<
     Pick<WorkerInit, 'slots' | 'queue' | 'held' | 'heldBytes' | 'share' | 'leaseSlack' | 'retention'>
   > {
-  /** How long a renewable lease may wait for a slot before it is handed back, unless it is buffered. Default: no limit. */
+  /** How long a lease may wait for a slot before it is handed back, unless it is buffered. Default: no limit. */
   readonly queueTimeout?: Milliseconds
 }
 
