@@ -46,11 +46,19 @@ jobs:
       - run: |
           micromamba create --yes --prefix /opt/python --override-channels --channel conda-forge python=3.15 pip
           echo /opt/python/bin >> "$GITHUB_PATH"
+      # Rust keeps linking with Debian's cc, because static programs crash if conda-forge's links them.
+      - run: |
+          micromamba create --yes --prefix /opt/gcc --override-channels --channel conda-forge gcc=16 gxx=16
+          ln -s /opt/gcc/bin/{gcc,g++} /usr/local/bin
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: 25
-      - run: apt-get update && apt-get install --yes maven
+      # Debian's Maven only downloads the current one.
+      - run: |
+          apt-get update && apt-get install --yes maven
+          (cd /tmp && mvn --batch-mode dependency:unpack -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=/opt)
+          echo /opt/apache-maven-3.10.3/bin >> "$GITHUB_PATH"
       - run: git config --global --add safe.directory "$PWD" && rustup component add clippy
       # Docker mounts the RAM disk with noexec, and the tests would then use the slower disk.
       - run: mount -o remount,exec /dev/shm

@@ -17,10 +17,11 @@ const LIMITS = fileURLToPath(new URL('../../../python/src/askee/_limits.py', imp
 /**
  * Its arguments are the Python package's folder and the program's name. The current folder, which may hold uploaded files, is
  * removed from `sys.path` first. Empty packages take the place of the two `__init__.py`, which would load the whole client.
+ * It also runs as a task, in the CPython 3.12 that `--runtime` may name.
  */
 const LOADER = `import sys
 sys.path[:] = filter(None, sys.path)
-if sys.version_info < (3, 9): sys.exit("it is older than Python 3.9")
+if sys.version_info < (3, 12): sys.exit("it is older than Python 3.12")
 folder, program = sys.argv[1:]
 for name, path in ("askee_command", folder), ("askee_command._shipping", folder + "/_shipping"):
     sys.modules[name] = type(sys)(name)

@@ -11,8 +11,17 @@ import ast
 from collections.abc import Iterator
 from typing import NamedTuple
 
-#: The syntax nodes whose parts may never run. They are given by name, since Python 3.9 has no `ast.Match`.
-_CONDITIONAL = ("Try", "If", "IfExp", "BoolOp", "Match", "Lambda", "FunctionDef", "AsyncFunctionDef")
+#: The syntax nodes whose parts may never run.
+_CONDITIONAL = (
+    ast.Try,
+    ast.If,
+    ast.IfExp,
+    ast.BoolOp,
+    ast.Match,
+    ast.Lambda,
+    ast.FunctionDef,
+    ast.AsyncFunctionDef,
+)
 
 
 class Import(NamedTuple):
@@ -34,7 +43,7 @@ def list_imports(tree: ast.AST) -> Iterator[Import]:
         node, is_conditional, is_nested = pending.pop()
         for name in imported_names(node):
             yield Import(name, is_conditional, is_nested)
-        may_skip_children = is_conditional or type(node).__name__ in _CONDITIONAL or _suppresses_errors(node)
+        may_skip_children = is_conditional or isinstance(node, _CONDITIONAL) or _suppresses_errors(node)
         pending += [(child, may_skip_children, True) for child in _reversed_children(node)]
 
 
