@@ -78,6 +78,22 @@ describe.skipIf(!isChromiumInstalled)('the Invite screen', () => {
     await visitor.getByText('We map reefs from satellite pictures.').waitFor()
   })
 
+  it('DIS-6 shows the address of a served page as text in the app, which opens no other site', async () => {
+    const address = 'https://reef.example.org/i/corals'
+    const invitation = await lab.client.createInvitation({ ...TERMS, purpose: 'Count sponges' })
+    const poster = await lab.client.invitationPoster(invitation.id, { url: address })
+    const page = await openDashboardPage(lab, browser, 'invite', {})
+    await page.addInitScript('globalThis.askeeDesktop = { settings: async () => ({}) }')
+    // Only a server with a domain has such an address.
+    const served = (await lab.client.invitations()).map((one) => ({ ...one, page: address }))
+    await page.route('**/v1/invitations', (route) => route.fulfill({ json: served }))
+    await page.route('**/poster', (route) => route.fulfill({ json: poster }))
+    await page.reload()
+    const card = page.locator('.own-invitation', { hasText: 'Count sponges' })
+    expect(await card.locator('.page-preview code').textContent()).toBe(address)
+    expect(await card.locator('.page-preview a').count()).toBe(0)
+  })
+
   it('DIS-6 warns before the terms of an invitation from another private network', async () => {
     const link = parseInvitationLink((await lab.client.createInvitation(TERMS)).link)
     if (link.form !== 'whole') throw new Error('expected a full link')
