@@ -14,6 +14,7 @@ import {
   openStateFile,
   type StateFileName,
   upgradeDataDirectory,
+  upgradeFleetFolder,
 } from '../src/index.ts'
 
 function createPaths(): AgentPaths {
@@ -78,7 +79,14 @@ describe('the partners’ file', () => {
 
 describe('the state of a recovery code', () => {
   const old = { enabled: true, holders: ['bob'], at: 1000, fingerprint: 'f' }
-  const upgraded = { ...old, seenRules: null, unseenUntil: 1000 + 35 * DAY, withdrawnAt: 0 }
+  const upgraded = {
+    ...old,
+    seenRules: null,
+    unseenUntil: 1000 + 35 * DAY,
+    withdrawnAt: 0,
+    formerHolders: [],
+    codeAddresses: null,
+  }
 
   it('STO-2 counts a publication without stored content as unseen, and is converted once', async () => {
     const { path, restart } = await createDirectory('lasting-fragment', old)
@@ -113,6 +121,44 @@ describe('the state of a recovery code', () => {
     for (const file of [path, `${path}.copy`]) writeFileSync(file, older)
     expect(await restart()).toEqual(['damaged', 'rebuilt'])
   })
+})
+
+const member = { name: 'Lab', given: [{ link: 'l', consent: 'c' }] }
+const currentMember = { ...member, host: 'pc', policy: { at: 1, rules: null } }
+
+it.for([
+  ['fragments', { setting: 'on' }, { setting: 'on', forDisk: 'with-consent' }],
+  ['fragments', { setting: 'on', coversDisk: true }, { setting: 'on', forDisk: 'on' }],
+  ['fragments', { setting: 'off' }, { setting: 'off', forDisk: 'off' }],
+  ['replaced-codes', [{ at: 1 }, { revokedIn: ['a'] }], [{ at: 1, revokedIn: [] }, { revokedIn: ['a'] }]],
+  ['fleet', { ...member, policy: { at: 1 } }, { ...member, host: null, policy: { at: 1, rules: false } }],
+  ['fleet', currentMember, currentMember],
+  ['fleet', null, null],
+] as const)(
+  'STO-2 CON-3 converts the file %s with %j once, and allows nothing more',
+  async ([name, old, today]) => {
+    const { restart } = await createDirectory(name, old)
+    expect([await restart(), await restart()]).toEqual([[today], [today]])
+  },
+)
+
+it('STO-2 a fleet’s history gains only the consents that its policy granted', async () => {
+  const { paths, restart } = await createDirectory('fleet-past', { left: null, ended: [] })
+  openStateFile(await open(paths), 'fleet', z.unknown()).write(currentMember)
+  expect(await restart()).toEqual([{ left: null, ended: [], given: ['c'] }])
+})
+
+it('STO-2 a fleet’s folder keeps the report in a registration, unless it has a newer one', () => {
+  const { directory } = createPaths()
+  const [machines, report] = [join(directory, 'fleet/machines'), join(directory, 'fleet/reports/a.json')]
+  const last = { seen: 2, report: { host: 'pc' } }
+  mkdirSync(machines, { recursive: true })
+  writeFileSync(join(machines, 'a.json'), JSON.stringify({ node: 'a', joined: 1, ...last }))
+  upgradeFleetFolder(directory)
+  expect(JSON.parse(readFileSync(report, 'utf8'))).toEqual(last)
+  writeFileSync(report, 'newer')
+  upgradeFleetFolder(directory)
+  expect(readFileSync(report, 'utf8')).toBe('newer')
 })
 
 it('KEY-1 an audit key that was created for 90 days lasts one day, and signs its successor’s ID', async () => {

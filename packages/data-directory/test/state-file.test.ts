@@ -38,7 +38,7 @@ it('STO-3 restores and reports a file that was rolled back', async () => {
   expect(await restart()).toEqual(['second', 'restored'])
 })
 
-it('STO-3 keeps what version 0.4.0 has written in between', async () => {
+it('STO-3 keeps a setting that was written without updating its digest', async () => {
   const { key, path, generations, restart } = await createDirectory()
   const cipher = createFileCipher(systemRandom, key, 'generations')
   const stored = decode(

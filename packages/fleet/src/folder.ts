@@ -16,6 +16,7 @@ import {
   utf8,
 } from '@askee/core'
 import { HOUR } from '@askee/core/units'
+import { upgradeFleetFolder } from '@askee/data-directory'
 import type { Identity } from '@askee/keys'
 import { writeDurably } from '@askee/store'
 import { z } from 'zod'
@@ -52,17 +53,15 @@ const settingsSchema = z.strictObject({
   moved: z.boolean().default(false),
 })
 const codeSchema = z.strictObject({ left: z.number().int(), until: z.number() })
-const lastReport = {
+const lastReportSchema = z.strictObject({
   /** When the machine last reported, or null if it has not reported yet. */
   seen: z.number().nullable(),
   report: machineReportSchema.nullable(),
   /** The last time that two hosts were found to run with this machine's key. */
   copy: z.object({ hosts: z.array(z.string()), at: z.number() }).optional(),
-}
-/** A machine's registration file. Earlier versions also stored its last status report here, so those fields are accepted. */
-const machineSchema = z.strictObject({ node: z.string(), joined: z.number(), ...lastReport })
-const lastReportSchema = z.strictObject(lastReport)
-export interface FleetMachine extends z.output<typeof machineSchema> {
+})
+const registrationSchema = z.object({ node: z.string(), joined: z.number() })
+export interface FleetMachine extends z.output<typeof registrationSchema>, z.output<typeof lastReportSchema> {
   readonly removed: boolean
 }
 
@@ -163,11 +162,12 @@ export function openFleetFolder(directory: string): FleetFolder {
     )
   }
   assertNotRootForOtherUser(directory)
+  upgradeFleetFolder(directory)
   const service = settings.service as NodeId
   const machine = (node: string): FleetMachine | undefined => {
-    const known = readJson(paths.machine(node), machineSchema)
+    const known = readJson(paths.machine(node), registrationSchema)
     const removed = existsSync(paths.removal(node))
-    return known && { ...known, ...readReport(paths.report(node)), removed }
+    return known && { ...known, seen: null, report: null, ...readReport(paths.report(node)), removed }
   }
   return {
     name: settings.name,
@@ -207,7 +207,7 @@ export function openFleetFolder(directory: string): FleetFolder {
     keepReport: (node, report, copy) =>
       writeReport(paths.report(node), { seen: systemClock.now(), report, copy }),
     letIn(node) {
-      writeJson(paths.machine(node), { node, joined: systemClock.now(), seen: null, report: null })
+      writeJson(paths.machine(node), { node, joined: systemClock.now() })
       rmSync(paths.report(node), { force: true })
       rmSync(paths.removal(node), { force: true })
     },

@@ -32,7 +32,6 @@ export function openMemberAlerts(
   { audit, messaging }: MemberAlertComponents,
 ): MemberAlerts {
   const { secrets, clock } = base
-  // A separate file, because earlier versions reject a membership with unknown fields.
   const file = openStateFile(base, 'fleet-alert', stateSchema)
   let stored = file.read()
   const stateOf = (service: string): z.output<typeof stateSchema> =>

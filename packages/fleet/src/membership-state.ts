@@ -5,15 +5,15 @@ export const membershipSchema = z.strictObject({
   name: z.string(),
   at: z.string(),
   service: z.string(),
-  /** This machine's host name when it joined. Absent in older files. */
-  host: z.string().optional(),
+  /** This machine's host name when it joined, or null if that is unknown. */
+  host: z.string().nullable(),
   certificate: z.strictObject({ pem: z.string(), renew: z.number() }).nullable(),
   policy: z
     .strictObject({
       number: z.number(),
       at: z.number(),
-      /** Absent in older files. */
-      rules: z.string().nullable().optional(),
+      /** Null if the policy has none, and false while they are unknown. The policy is then requested again. */
+      rules: z.union([z.string(), z.null(), z.literal(false)]),
       invitations: z.array(z.string()),
       peers: z.array(z.string()),
       /** Errors from applying the policy's rules. */

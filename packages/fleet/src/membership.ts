@@ -146,7 +146,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
   const applyPolicy = async (fleet: Membership, { rules, ...policy }: FleetPolicy): Promise<Membership> => {
     const problems: string[] = []
     try {
-      // Earlier releases signed policies with lines that are now refused as ambiguous.
+      // A signed policy may have lines that a rules file would refuse as ambiguous.
       if (rules !== null) governorService.rulesService.set(parseRulesFile(rules, 'read-literally'))
     } catch (error) {
       problems.push(`The rules do not hold: ${errorText(error)}`)
@@ -202,8 +202,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
         .slice(0, MAX_PROBLEMS)
         .map((one) => one.slice(0, 1000)),
       policy: fleet.policy?.number ?? 0,
-      // A policy that was stored without its rules is requested again.
-      policyAt: fleet.policy?.rules === undefined ? 0 : fleet.policy.at,
+      policyAt: fleet.policy === null || fleet.policy.rules === false ? 0 : fleet.policy.at,
       alertAt: alerts.applied(fleet.service)?.at ?? 0,
       hasAlarm: alarmsOf(fleet).length > 0,
       tasks: running.length,

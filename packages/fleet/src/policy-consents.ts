@@ -17,8 +17,8 @@ const historySchema = z.strictObject({
   left: z.string().nullable(),
   /** The IDs of consents that a fleet, not the user, revoked. A later policy may grant them again. */
   ended: z.array(z.string()),
-  /** The IDs of consents that a policy, not the user, granted. A policy can revoke only these. Absent in older files. */
-  given: z.array(z.string()).optional(),
+  /** The IDs of consents that a policy, not the user, granted. A policy can revoke only these. */
+  given: z.array(z.string()),
 })
 const MAX_HISTORY = 1000
 
@@ -60,7 +60,7 @@ export function openPolicyConsents(
   let history =
     storedHistory === undefined || storedHistory === 'damaged'
       ? { left: null, ended: [], given: givenBefore }
-      : { ...storedHistory, given: storedHistory.given ?? givenBefore }
+      : storedHistory
   const saveHistory = (next: typeof history): void => {
     history = next
     historyFile.write(next)

@@ -17,7 +17,7 @@ export function isPolicyProject(
   )
 }
 
-/** The verified manifest of a full link; undefined for a short link, or a damaged one that an earlier version signed. */
+/** The verified manifest of a full link; undefined for a short link, or a damaged one. */
 export function readLinkManifest(link: string): ConsentManifest | undefined {
   return orUndefined(() => {
     const parsed = parseInvitationLink(link)

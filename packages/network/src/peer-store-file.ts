@@ -50,7 +50,7 @@ export class PeerStoreFile {
     })
     if (file === undefined) return []
     for (const [key, value] of file.peers) {
-      // Earlier versions persisted oversized entries, which the datastore now rejects.
+      // The datastore would reject an oversized entry, and the start would fail.
       if (key.toString().startsWith(PEER_DATASTORE_PREFIX) && value.byteLength <= MAX_PEER_ENTRY_BYTES)
         await datastore.put(key, value)
     }

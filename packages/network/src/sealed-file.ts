@@ -19,15 +19,12 @@ export interface MeshStorage {
 
 /** Upper bound on the bytes that encryption adds to a file: nonces and tags. */
 const SEALING_BYTES = 1024
-/** Names of the plaintext files of earlier versions. */
-const PLAINTEXT_FILE = /^(mesh\.cbor|ports\.json)/
 const TEMPORARY_FILE = /\.sealed\.[0-9a-f]{12}$/
 
-/** Removes plaintext files of earlier versions and temporary files left by a crash. */
+/** Removes temporary files left by a crash. */
 export async function removeStaleFiles({ directory }: MeshStorage): Promise<void> {
   for (const name of await readdir(directory).catch(() => [])) {
-    if (PLAINTEXT_FILE.test(name) || TEMPORARY_FILE.test(name))
-      await rm(join(directory, name), { force: true })
+    if (TEMPORARY_FILE.test(name)) await rm(join(directory, name), { force: true })
   }
 }
 

@@ -246,7 +246,7 @@ describe('the peer store file', () => {
     expect(await readFile(join(directory, 'mesh.sealed.broken'), 'utf8')).toBe('garbage')
   })
 
-  it('NET-4 skips oversized peer entries written by an earlier version', async () => {
+  it('NET-4 skips oversized peer entries in its file', async () => {
     const directory = await folder()
     const [swollen, honest] = [1, 2].map(() => peerDatastoreKey(peerIdFromString(randomNodeId())))
     const file = (sizes: readonly (readonly [string | undefined, number])[]) => {
@@ -318,11 +318,10 @@ describe('the peer store file', () => {
     expect(await held()).toBe(0)
   })
 
-  it('STO-1 removes plaintext files of earlier versions and temporary files left by a crash', async () => {
+  it('STO-1 removes temporary files left by a crash', async () => {
     const directory = await folder()
     const half = `mesh.sealed.${'0'.repeat(12)}`
-    for (const name of ['mesh.cbor', 'mesh.cbor.broken', 'ports.json', 'ports.json.0a0b0c', half, 'other'])
-      await writeFile(join(directory, name), 'clear')
+    for (const name of [half, 'other']) await writeFile(join(directory, name), 'clear')
     await (await started({ memory: createTestStorage(directory) })).stop()
     expect((await readdir(directory)).sort()).toEqual(['mesh.sealed', 'other', 'ports.sealed'])
   })

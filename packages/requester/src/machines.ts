@@ -1,7 +1,11 @@
 /** The requester's state machines without I/O, for a simulator that supplies its own time, network, disk and randomness. */
 
 export { toCampaignEvent } from './campaigns/campaign-events.ts'
-export { CheckpointVotes, type ReportedCheckpoint } from './coordinator/checkpoint-votes.ts'
+export {
+  type AuthoredCheckpoint,
+  CheckpointVotes,
+  type ReportedCheckpoint,
+} from './coordinator/checkpoint-votes.ts'
 export { computeVerificationStats } from './coordinator/confidence.ts'
 export { findQueueChange } from './coordinator/leases/waiting-leases.ts'
 export {

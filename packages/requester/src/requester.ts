@@ -9,7 +9,7 @@ import {
   ListenerSet,
   type NodeId,
 } from '@askee/core'
-import { closeWhenSynced } from '@askee/store'
+import { closeWhenSynced, migrateExitCodes } from '@askee/store'
 import { createRouter, type Router } from '@askee/trust/routing'
 import { isPrivate, modeOf } from './admission/campaign-access.ts'
 import { AdmissionRegistry } from './admission/registry.ts'
@@ -133,9 +133,13 @@ class JournalingRequester implements Requester {
       run: this.#runCooperatively.bind(this),
       carryOut: this.#carryOut.bind(this),
     })
-    const { ctx, queue, database, journal, outputs, monitor, admissions, agreedCheckpoints } = this.#services
+    const { ctx, database, journal, outputs, monitor, admissions, agreedCheckpoints } = this.#services
     // Volunteers may reconnect while the campaigns are being loaded.
     this.#cleanup.push(mesh.onPeer((peer, state) => monitor[state](peer)))
+    // A full disk must not fail the start. The next one continues where this fails.
+    await migrateExitCodes(database, outputs).catch((error: unknown) =>
+      components.logger.debug({ error: errorText(error) }, 'some exit codes were not read'),
+    )
     for (const stored of journal.load()) {
       if ('summary' in stored) {
         this.#campaigns.end(stored.summary)
@@ -145,12 +149,6 @@ class JournalingRequester implements Requester {
     // Delete output files that a crash left without a journal entry.
     await outputs.tidy()
     this.#reserveStorage()
-    // The next start continues where this fails.
-    queue
-      .readMissingExitCodes()
-      .catch((error: unknown) =>
-        components.logger.debug({ error: errorText(error) }, 'some exit codes were not read'),
-      )
     const reputation = createJournalReputationSource(database, components.reputation)
     this.#endPostponement()
     this.#cleanup.push(

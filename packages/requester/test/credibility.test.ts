@@ -338,7 +338,7 @@ describe('a check that no volunteer can do', () => {
 
 it('CMP-12 a doubted node gets no checkpoint, so that its next lie is proven', () => {
   const driver = createRefereedCampaign('A', { f: 0, audited: true })
-  const checkpoint = { index: 'x' as Digest, fuel: '1', cpuTime: 1, bytes: 1 }
+  const checkpoint = { index: 'x' as Digest, fuel: '1', cpuTime: 1, bytes: 1, authors: null }
   driver.feed({ type: 'checkpoint-stored', task: 0, checkpoint })
   Object.assign(driver.state.nodes['A' as NodeId] ?? {}, { isDoubted: true })
   answerResumed(driver, assign(driver)[0] as Lease, 'wrong')

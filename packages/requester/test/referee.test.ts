@@ -88,7 +88,7 @@ describe('a disagreement between replicas', () => {
   it('CMP-12 leads to no accusation of a node that resumed from a checkpoint made by other nodes', () => {
     const driver = createRefereedCampaign('ABc')
     const leases = driver.assign()
-    const checkpoint = { index: CORRECT_VOTE.output, fuel: '1', cpuTime: 1, bytes: 1 }
+    const checkpoint = { index: CORRECT_VOTE.output, fuel: '1', cpuTime: 1, bytes: 1, authors: null }
     driver.feed({ type: 'checkpoint-stored', task: 0, checkpoint })
     for (const lease of driver.state.leases.values())
       if (lease.node === 'B') Object.assign(lease, { isResumed: true })

@@ -219,7 +219,7 @@ describe('the end of a campaign', () => {
     driver.advance(slow, HOUR / 2)
     Object.assign(driver.state.nodes['a' as NodeId] ?? {}, { speed: 1 })
     driver.finish(driver.held('a'))
-    const checkpoint = { index: 'x' as never, fuel: '1', cpuTime: HOUR, bytes: 1 }
+    const checkpoint = { index: 'x' as never, fuel: '1', cpuTime: HOUR, bytes: 1, authors: null }
     driver.feed({ type: 'checkpoint-stored', task: slow.task, checkpoint })
     expect(driver.round(HOUR - MINUTE)).toEqual([])
     const backups = driver.round(2 * MINUTE)

@@ -64,7 +64,7 @@ function takeFileLock(directory: string): SQLite {
     const text = `${directory} is in use by another agent${where}. Stop it, or use another data directory.`
     throw new AskeeError('store/in-use', text, { directory }, { cause })
   }
-  // A killed agent of an earlier version leaves one.
+  // The lock needs no journal, so one that exists is stale.
   orUndefined(() => rmSync(`${path}-journal`, { force: true }))
   return lock
 }

@@ -1,12 +1,11 @@
 import { copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { encode, systemRandom, utf8 } from '@askee/core'
+import { systemRandom, utf8 } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import {
   advanceGeneration,
   assertNotRolledBack,
   checkDatabase,
-  createFileCipher,
   type Database,
   type GenerationsFile,
   getDatabaseFingerprint,
@@ -378,23 +377,14 @@ describe('folder rollback detection', () => {
     ).toEqual([])
   })
 
-  it('STO-1 detects a rollback of the generations file itself, in both the old and the current file format', () => {
+  it('STO-1 detects a rollback of the generations file itself', () => {
     const { seen, generations, open } = newStore()
-    open().close()
-    const entry = generations().get('a.db')
-    const sealing = createFileCipher(systemRandom, KEY, 'generations')
-    writeFileSync(
-      seen,
-      sealing.seal('', encode({ 'a.db': { epoch: entry?.epoch, generation: 0, file: null } })),
-    )
-    // The file is older than the database's record of it.
-    expect(thrownErrorCode(open)).toBe('store/rolled-back')
-    expect(generations().names()).toEqual(['a.db'])
-    generations().accept('a.db')
     open().close()
     const before = readFileSync(seen)
     open().close()
     writeFileSync(seen, before)
     expect(thrownErrorCode(open)).toBe('store/rolled-back')
+    generations().accept('a.db')
+    open().close()
   })
 })

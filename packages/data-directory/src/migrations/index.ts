@@ -5,7 +5,16 @@
  */
 import { AskeeError } from '@askee/core'
 import { migrateAuditKeyChain } from './keys.ts'
-import { type MigrationContext, migrateLastingFragment, migratePartners } from './state-files.ts'
+import {
+  type MigrationContext,
+  migrateExchangeSetting,
+  migrateFleetMembership,
+  migrateLastingFragment,
+  migratePartners,
+  migrateReplacedCodes,
+} from './state-files.ts'
+
+export { upgradeFleetFolder } from './fleet-folder.ts'
 
 /** Converts what earlier releases stored. Call it before creating any feature. Damaged files are left to their features. */
 export async function upgradeDataDirectory(context: MigrationContext): Promise<void> {
@@ -13,6 +22,9 @@ export async function upgradeDataDirectory(context: MigrationContext): Promise<v
   try {
     migratePartners(context)
     migrateLastingFragment(context)
+    migrateReplacedCodes(context)
+    migrateExchangeSetting(context)
+    migrateFleetMembership(context)
   } catch (error) {
     // The start fails, because a feature would take the old shape for damage. This error claims that a change is in effect.
     throw error instanceof AskeeError && error.code === 'agent/not-written' ? error.cause : error

@@ -131,7 +131,7 @@ export function createUnlockedAuthority(
       // Other tools print serial numbers in upper case and with colons.
       const serial = given.replaceAll(':', '').toLowerCase()
       const lists = await listsFor(serial, origin)
-      // Serials of earlier versions' intermediates fail the origin check, but their certificates identify them.
+      // An intermediate's certificate identifies its serial, which therefore needs no origin check.
       const known = lists[0] === 'root' ? 'any' : origin
       for (const which of lists) await (await open(which)).revoke(serial, reason, known)
     },

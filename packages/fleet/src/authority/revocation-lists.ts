@@ -16,22 +16,12 @@ import { type IssuerName, revocationListPath } from './files.ts'
 
 const MAX_STATE_BYTES = 65_536
 
-const stateSchema = z.discriminatedUnion('v', [
-  // Earlier versions stored the revocations here, which exceeded the size of a secret at about 860 entries.
-  z.strictObject({
-    v: z.literal(1),
-    listNumber: z.int().min(0),
-    revoked: z.array(
-      z.strictObject({
-        serial: z.string().max(40),
-        at: z.int(),
-        reason: z.enum(['compromised', 'superseded', 'ended', 'withdrawn']),
-      }),
-    ),
-  }),
-  // The revocations are in the published list. This identifies that list.
-  z.strictObject({ v: z.literal(2), listNumber: z.int().min(0), digest: z.string().length(64) }),
-])
+/** Identifies the published list, which holds the revocations. */
+const stateSchema = z.strictObject({
+  v: z.literal(2),
+  listNumber: z.int().min(0),
+  digest: z.string().length(64),
+})
 type StoredState = z.output<typeof stateSchema>
 
 export interface RevocationListLocation {
@@ -133,11 +123,6 @@ async function reconcile(
 ): Promise<CertificateAuthorityState> {
   const { number, digest, revoked, why } = await readPublished(location)
   const { listNumber } = state
-  if (state.v === 1) {
-    // This state is complete, but if it is an old copy the list may have more entries.
-    const more = revoked.filter(({ serial }) => state.revoked.every((one) => one.serial !== serial))
-    return { listNumber: Math.max(listNumber, number), revoked: [...state.revoked, ...more] }
-  }
   if (why !== undefined) throw listOlder(location, why)
   if (number < listNumber || (number === listNumber && digest !== state.digest)) {
     throw listOlder(location, `expected list ${listNumber} as it was published, received list ${number}`)

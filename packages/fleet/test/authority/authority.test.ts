@@ -11,9 +11,8 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { encode, errorCode, systemClock, systemRandom } from '@askee/core'
-import { keyPaths, openDeviceKey } from '@askee/data-directory'
-import { createIdentity, openKeyStore } from '@askee/keys'
+import { errorCode, systemClock, systemRandom } from '@askee/core'
+import { createIdentity } from '@askee/keys'
 import { createCertificateRequest, fromPem, readRevocationList } from '@askee/keys/authority'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import {
@@ -95,16 +94,6 @@ describe('a certificate authority', () => {
       fromPem(readFileSync(at(init, LIST), 'latin1'), 'X509 CRL'),
       fromPem(readFileSync(at(init, 'intermediate.pem'), 'latin1'), 'CERTIFICATE'),
     )
-  /** Opens the authority's key store directly, so that a test can write an earlier version's state or tamper with the store. */
-  const withStore = async (
-    { directory, deviceKey }: AuthorityInit,
-    use: (store: Awaited<ReturnType<typeof openKeyStore>>) => Promise<void>,
-  ) => {
-    const paths = { directory, ...keyPaths(join(directory, 'keys')) }
-    const device = await openDeviceKey(deviceKey, paths, systemRandom)
-    await use(await openKeyStore({ directory: paths.secrets, deviceKey: device, random: systemRandom }))
-    await device.close()
-  }
 
   it('KEY-3 loses no revocation when its stored state is missing or outdated', async () => {
     const init = authorityInit()
@@ -233,21 +222,6 @@ describe('a certificate authority', () => {
     await issue(init)
     await openAuthority(init, (open) => open.publishLists())
     expect(await codeOf(verifyIssuedCertificate(init.directory, pem))).toBe('certificate/revoked')
-  })
-
-  it('KEY-3 migrates the state of an earlier version without losing a revocation', async () => {
-    const init = authorityInit()
-    await initAuthority({ ...init, name: 'Test House' })
-    const [one, two] = [await issue(init), await issue(init)]
-    await openAuthority(init, (open) => open.revoke(two.serial, 'ended'))
-    const revoked = [{ serial: one.serial, at: systemClock.now(), reason: 'withdrawn' }]
-    await withStore(init, (store) =>
-      store.replace('authority-intermediate-state', encode({ v: 1, listNumber: 40, revoked })),
-    )
-    await openAuthority(init, (open) => open.publishLists())
-    const { number, revoked: listed } = listIn(init)
-    expect(number).toBe(41)
-    expect(listed.map(({ serial }) => serial).sort()).toEqual([one.serial, two.serial].sort())
   })
 
   it('KEY-3 works only with its own keys, and refuses those of another authority', async () => {

@@ -48,7 +48,7 @@ const stateSchema = z.object({
   enabled: z.boolean(),
   holders: z.array(z.string().transform((id) => id as NodeId)),
   /** The holders while another computer publishes, which may be a thief's. */
-  formerHolders: z.array(z.string().transform((id) => id as NodeId)).optional(),
+  formerHolders: z.array(z.string().transform((id) => id as NodeId)),
   at: z.number().nullable(),
   fingerprint: z.string().nullable(),
   /** All that was published or found, so that it outlasts both the holders' absence and a loss of other files. */
@@ -58,8 +58,8 @@ const stateSchema = z.object({
   unseenUntil: z.number(),
   /** Versions up to this time were withdrawn by the user. */
   withdrawnAt: z.number(),
-  /** The addresses in the last recovery code that was shown. */
-  codeAddresses: z.array(z.string()).optional(),
+  /** The addresses in the last recovery code that was shown, or null if they are unknown. */
+  codeAddresses: z.array(z.string()).nullable(),
 })
 type State = z.output<typeof stateSchema>
 const UNPUBLISHED = { holders: [], at: null, fingerprint: null }
@@ -140,7 +140,7 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
   const compose = (backup = state.backup ?? EMPTY_BACKUP): Backup =>
     mergeLocalState(backup, state.seenRules, local(), now())
 
-  const knownHolders = (): NodeId[] => [...new Set([...state.holders, ...(state.formerHolders ?? [])])]
+  const knownHolders = (): NodeId[] => [...new Set([...state.holders, ...state.formerHolders])]
 
   function readState(): State {
     const stored = file.read() ?? INITIAL

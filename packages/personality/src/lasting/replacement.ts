@@ -50,7 +50,7 @@ const stateSchema = z.array(
     projects: nodes,
     holders: nodes,
     validIn: nodes,
-    revokedIn: nodes.default([]),
+    revokedIn: nodes,
   }),
 )
 type Replaced = z.output<typeof stateSchema>[number]

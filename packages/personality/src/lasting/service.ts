@@ -171,7 +171,7 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
           claims || restored ? [[requester, name ?? terms.purposes.join('; ')]] : [],
         ),
     )
-    // A code's addresses may not be stored. They are the invitations' if only projects hold copies.
+    // If a code's addresses are unknown, they are the invitations' if only projects hold copies.
     const addresses =
       codeAddresses ?? (holders.every((node) => node in names) ? invitedAddresses().flat() : [])
     const unconfirmed = replacement.unconfirmed()

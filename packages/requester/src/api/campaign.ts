@@ -46,7 +46,7 @@ export interface JobLabels {
   readonly owner?: string
   readonly program?: string
   readonly outputDir?: string
-  /** `program`: outputs are in the encoding of @askee/wasi. `task`: they are plain bytes. Earlier clients omit it. */
+  /** `program`: outputs are in the encoding of @askee/wasi. `task`: they are plain bytes. Default: `program`. */
   readonly format?: 'program' | 'task'
   /** Nonzero exit codes that count as success. */
   readonly okExit?: number[]
@@ -334,7 +334,7 @@ export interface CampaignSummary
   readonly tasks: number
   readonly accepted: number
   readonly outcomes: TaskOutcomes
-  /** Absent for a campaign that ended under an earlier version. */
+  /** Absent if that time is unknown. */
   readonly ended?: Timestamp
   /** While the campaign runs: when it expires unless it advances, and when that period began. */
   readonly timeout?: { readonly since: Timestamp; readonly until: Timestamp }

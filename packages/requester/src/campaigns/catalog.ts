@@ -84,20 +84,6 @@ export class JobCatalog {
     this.#cache.get(id)?.exitCodes.set(digest, code)
   }
 
-  /** The outputs that an earlier version stored without their exit codes. */
-  unreadOutputs(): { campaign: CampaignId; digest: Digest }[] {
-    return this.#database.prepare('SELECT campaign, digest FROM exit_codes WHERE code IS NULL').all() as never
-  }
-
-  /** Records the exit codes of all of a campaign's {@link unreadOutputs}. */
-  completeExitCodes(id: CampaignId, tails: ReadonlyMap<Digest, Uint8Array>): void {
-    this.#database.transaction(() => {
-      this.#discardSummary(id)
-      this.#database.prepare('DELETE FROM exit_codes WHERE campaign = ? AND code IS NULL').run(id)
-      for (const [digest, tail] of tails) this.recordExitCode(id, digest, tail)
-    })()
-  }
-
   /** Call it in the transaction that outdates the summary, because the agent may stop before the new one is stored. */
   #discardSummary(id: CampaignId): void {
     this.#database.prepare('UPDATE campaigns SET summary = NULL WHERE id = ?').run(id)

@@ -1,4 +1,4 @@
-import { AskeeError, type CampaignId, type Digest, errorText, type NodeId } from '@askee/core'
+import { AskeeError, type CampaignId, errorText, type NodeId } from '@askee/core'
 import { formatCount } from '@askee/core/text'
 import type {
   CampaignAnnotation,
@@ -15,7 +15,7 @@ import type { TaskRecord } from '../coordinator/state/task.ts'
 import type { CampaignBlockIndex } from '../transfers/campaign-blocks.ts'
 import type { Campaign } from './campaign.ts'
 import { type CampaignRegistry, usesProjectAdmission } from './campaigns.ts'
-import { countOutcomes, EXIT_RECORD_BYTES, hasTaskFailed } from './catalog.ts'
+import { countOutcomes, hasTaskFailed } from './catalog.ts'
 import { ObstacleFinder, type Obstacles } from './obstacles.ts'
 import { buildCampaignSummary, type CampaignReportInput } from './report.ts'
 
@@ -130,22 +130,6 @@ export class JobQueue {
     const reason = `stopped after ${formatCount(failed, 'failed task')}`
     for (const part of parts.flatMap((one) => find(one.id) ?? []))
       loop.post(part, { type: 'cancelled', now: clock.now(), reason })
-  }
-
-  /** Reads the exit codes of the outputs that an earlier version stored. */
-  async readMissingExitCodes(): Promise<void> {
-    const { journal, outputs, timers } = this.#ctx
-    for (const [id, unread] of Map.groupBy(journal.catalog.unreadOutputs(), ({ campaign }) => campaign)) {
-      const tails = new Map<Digest, Uint8Array>()
-      for (const { digest } of unread) {
-        const offset = ((await outputs.sizeOf(id, digest)) ?? 0) - EXIT_RECORD_BYTES
-        const tail = await outputs.read(id, digest, { offset, length: EXIT_RECORD_BYTES })
-        if (tail !== undefined) tails.set(digest, tail.slice())
-        await timers.sleep(0)
-      }
-      journal.catalog.completeExitCodes(id, tails)
-      await this.refresh(id)
-    }
   }
 
   #summarizeAll(ids?: Iterable<CampaignId>): CampaignSummary[] {

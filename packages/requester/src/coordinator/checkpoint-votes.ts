@@ -13,6 +13,8 @@ export interface ReportedCheckpoint {
   readonly cpuTime: Milliseconds
 }
 
+export type AuthoredCheckpoint = ReportedCheckpoint & Pick<AgreedCheckpoint, 'authors'>
+
 interface Vote extends ReportedCheckpoint {
   readonly node: NodeId
   readonly voter: NodeId
@@ -46,7 +48,7 @@ export class CheckpointVotes {
     report: ReportedCheckpoint,
     now: Milliseconds,
     isHandover = false,
-  ): (ReportedCheckpoint & Pick<AgreedCheckpoint, 'authors'>) | undefined {
+  ): AuthoredCheckpoint | undefined {
     const record = state.tasks[task] as TaskRecord
     const { agreed } = record.checkpoints
     const stored = BigInt(agreed?.fuel ?? 0)

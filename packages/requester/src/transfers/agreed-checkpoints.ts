@@ -24,7 +24,7 @@ import {
 } from '@askee/core'
 import type { Campaign } from '../campaigns/campaign.ts'
 import { handleForRegistered, type RequesterContext, requireLease } from '../context.ts'
-import { CheckpointVotes, type ReportedCheckpoint } from '../coordinator/checkpoint-votes.ts'
+import { type AuthoredCheckpoint, CheckpointVotes } from '../coordinator/checkpoint-votes.ts'
 import type { CoordinatorEffect, EffectOf } from '../coordinator/state/events.ts'
 import type { LeaseRecord } from '../coordinator/state/state.ts'
 import { CheckpointBudget } from './checkpoint-budget.ts'
@@ -163,7 +163,7 @@ export class AgreedCheckpointService {
   async #download(
     campaign: Campaign,
     lease: LeaseRecord,
-    agreed: ReportedCheckpoint,
+    agreed: AuthoredCheckpoint,
     isHandover: boolean,
   ): Promise<void> {
     const { id, node, task } = lease

@@ -119,7 +119,11 @@ export class RandomCampaign {
       this.#feed(this.#oneIn(2) ? { type: 'progressed', node } : { type: 'downloaded' })
     else if (this.#oneIn(5)) this.#feed({ type: 'advanced', node, lease, ...progress })
     else if (this.#oneIn(20))
-      this.#feed({ type: 'checkpoint-stored', task, checkpoint: { index: document, bytes: 1, ...progress } })
+      this.#feed({
+        type: 'checkpoint-stored',
+        task,
+        checkpoint: { index: document, bytes: 1, authors: null, ...progress },
+      })
     else {
       const isBroken = this.#liars.has(node) && this.#oneIn(40)
       const hash: Digest = isBroken

@@ -20,7 +20,7 @@ const DEFAULT_MAX_BYTES = 512 * 1024 * 1024
 const PRUNE_EVERY = 16
 /** Matches the temporary file `HEX.PID.draft`, and captures the pid of the warden that writes the file. */
 const DRAFT = /\.(\d+)\.draft$/
-/** Magic bytes of the current cache format. The previous format was not encrypted. */
+/** Magic bytes of the current cache format. */
 const MAGIC = utf8('ASKEECM2')
 /** Age in milliseconds at which a temporary file counts as abandoned, even if the pid in its name is still in use. */
 const DRAFT_AGE = 3_600_000

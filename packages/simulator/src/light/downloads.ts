@@ -1,5 +1,6 @@
 import type { LeaseId, Milliseconds } from '@askee/core'
 import {
+  type AuthoredCheckpoint,
   CheckpointVotes,
   type CoordinatorEvent,
   type CoordinatorState,
@@ -11,7 +12,7 @@ import { CHECKPOINT_BYTES } from '../shared/long-tasks.ts'
 /** Simulates a requester's downloads of the checkpoints on which replicas agree. The real `CheckpointVotes` selects them. */
 export class CheckpointDownloads {
   readonly #votes = new CheckpointVotes()
-  readonly #running = new Map<LeaseId, { readonly lease: LeaseRecord; readonly agreed: ReportedCheckpoint }>()
+  readonly #running = new Map<LeaseId, { readonly lease: LeaseRecord; readonly agreed: AuthoredCheckpoint }>()
 
   /** Records a reported checkpoint. Returns whether its download starts, which requires that enough replicas agree on it. */
   report(

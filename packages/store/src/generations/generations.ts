@@ -5,6 +5,7 @@ import { hexDigest, hexId } from '@askee/core/schemas'
 import { z } from 'zod'
 import { writeDurably } from '../durable-file.ts'
 import { createFileCipher, type FileCipher } from '../file-sealing.ts'
+import { dropStaleStateDigests } from '../migrations/generations.ts'
 import { writeSecondCopy } from '../second-copy.ts'
 import {
   createFolderRollbackRecord,
@@ -33,11 +34,6 @@ const CONTENT = z.strictObject({
   databases: DATABASES,
   folders: z.record(z.string().max(255), folderFileDigestsSchema),
 })
-/** Parses the generations file in the current format, or in version 1, which listed only databases. */
-const SCHEMA = z.union([
-  CONTENT,
-  DATABASES.transform((databases) => ({ v: 2 as const, count: 0, databases, folders: {} })),
-])
 
 /** The last recorded state of one database. */
 export type RecordedGeneration = z.output<typeof ENTRY>
@@ -90,8 +86,7 @@ export function openGenerationsFile(
   const entries = new Map(Object.entries(content?.databases ?? {}))
   const folders = new Map(Object.entries(content?.folders ?? {}))
   let count = content?.count ?? 0
-  // A release that preserves the digests without updating them may have run since. They would undo its changed settings.
-  if (folders.get(STATE_FOLDER)?.epoch !== String(count)) folders.delete(STATE_FOLDER)
+  dropStaleStateDigests(folders, count)
 
   const persist = (): void => {
     const digests = folders.get(STATE_FOLDER)
@@ -148,7 +143,7 @@ export function openGenerationsFile(
 function read(path: string, sealing: FileCipher): z.output<typeof CONTENT> {
   const bytes = new Uint8Array(readFileSync(path))
   try {
-    return decode(sealing.open(NAME, bytes.subarray(0, MAX_BYTES)), SCHEMA, MAX_BYTES)
+    return decode(sealing.open(NAME, bytes.subarray(0, MAX_BYTES)), CONTENT, MAX_BYTES)
   } catch (cause) {
     if (errorCode(cause) === 'store/wrong-key') {
       throw new AskeeError('store/wrong-key', `${path} was encrypted with another key`, { path }, { cause })

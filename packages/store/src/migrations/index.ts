@@ -6,6 +6,7 @@
 export { AUDIT_MIGRATIONS } from './audit.ts'
 export { CONSENT_MIGRATIONS } from './consents.ts'
 export { JOURNAL_MIGRATIONS } from './journal.ts'
+export { migrateExitCodes } from './journal-exit-codes.ts'
 export { LEDGER_MIGRATIONS } from './ledger.ts'
 export { migrateDatabase } from './migrate.ts'
 export { PERSONALITY_MIGRATIONS } from './personality.ts'

@@ -179,4 +179,15 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
       CREATE INDEX call_keys_by_key ON call_keys (key, sequence);
     `,
   },
+  {
+    // Every agreed checkpoint has `authors`, and every lease's progress has its times.
+    version: 16,
+    sql: `
+      UPDATE records SET value = json_insert(value, '$.checkpoints.agreed.authors', NULL)
+        WHERE key GLOB 'task/*' AND value LIKE '%"agreed":{%' AND json_type(value, '$.checkpoints.agreed') = 'object';
+      UPDATE records
+        SET value = json_insert(value, '$.progress.since', value ->> 'issued', '$.progress.at', value ->> 'issued')
+        WHERE key GLOB 'lease/*' AND json_type(value, '$.progress') = 'object';
+    `,
+  },
 ]

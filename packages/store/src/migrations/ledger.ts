@@ -1,3 +1,6 @@
+import { decode, encode, orUndefined } from '@askee/core'
+import { z } from 'zod'
+import type { Database } from '../database.ts'
 import type { Migration } from './migrate.ts'
 
 /** A volunteer's credit and interrupted tasks. */
@@ -61,4 +64,15 @@ export const LEDGER_MIGRATIONS: readonly Migration[] = [
       ) STRICT;
     `,
   },
+  { version: 6, convert: completeSavedTasks },
 ]
+
+/** The second format stored a checkpoint as one block, without its fuel. Damaged records are left to the worker. */
+function completeSavedTasks(database: Database): void {
+  const update = database.prepare('UPDATE saved_tasks SET task = ? WHERE lease = ?')
+  const rows = database.prepare('SELECT lease, task FROM saved_tasks').all()
+  for (const { lease, task } of rows as { lease: string; task: Uint8Array }[]) {
+    const record = orUndefined(() => decode(task, z.looseObject({}), task.byteLength))
+    if (record) update.run(encode({ index: null, fuel: 0, inherited: null, ...record }), lease)
+  }
+}

@@ -51,12 +51,12 @@ const savedSchema = z.strictObject({
   bytes: boundedBytesField(MAX_EMBEDDED_INPUT_BYTES).nullable(),
   /** The lease's remaining time when the checkpoint was saved, in milliseconds. */
   left: z.number().int().positive(),
-  /** Digest of the checkpoint's chunk index, or of the whole checkpoint in older records without `index`. */
+  /** Digest of the checkpoint's chunk index, or of the checkpoint itself if it is one block and `index` is null. */
   checkpoint: digestField,
-  index: boundedBytesField(MAX_CHUNK_INDEX_BYTES).optional(),
+  index: boundedBytesField(MAX_CHUNK_INDEX_BYTES).nullable(),
   spent: z.number().nonnegative(),
-  fuel: fuelField.default(0n as Fuel),
-  inherited: z.number().nonnegative().nullable().default(null),
+  fuel: fuelField,
+  inherited: z.number().nonnegative().nullable(),
   /** The time at which the checkpoint will be deleted, unless a new lease resumes from it. Set when the lease ends. */
   expires: z.number().optional(),
 })
@@ -204,12 +204,12 @@ export class SavedTaskStore {
         ? joinCheckpoint(chunks, read)
         : this.#store.open(permit, chunks)
     }
-    const checkpoint = await (record.index === undefined
+    const checkpoint = await (record.index === null
       ? read({ digest: record.checkpoint })
       : open(record.index)
     ).catch(() => undefined)
     const { fuel, spent, inherited } = record
-    const isIntact = record.index === undefined || digestOf(record.index) === record.checkpoint
+    const isIntact = record.index === null || digestOf(record.index) === record.checkpoint
     if (checkpoint !== undefined && isIntact) return { checkpoint, fuel, spent, inherited }
     // A read that failed because the consent is suspended must not delete the checkpoint.
     gated.check(permit)
@@ -323,7 +323,7 @@ export class SavedTaskStore {
 }
 
 function blocksOf({ checkpoint, index }: SavedTask): Digest[] {
-  return [checkpoint, ...(index === undefined ? [] : decodeChunkIndex(index).map(({ digest }) => digest))]
+  return [checkpoint, ...(index === null ? [] : decodeChunkIndex(index).map(({ digest }) => digest))]
 }
 
 function keyOf({ campaign, task }: Task): string {

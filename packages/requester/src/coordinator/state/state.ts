@@ -220,9 +220,9 @@ export interface LeaseRecord {
     readonly fuel: string
     /** CPU time used under this lease: the sum of all increases in the reported `cpuTime`. */
     readonly spent: Milliseconds
-    /** When the first and the latest report arrived. Absent in older journals. */
-    readonly since?: Timestamp
-    readonly at?: Timestamp
+    /** When the first and the latest report arrived. */
+    readonly since: Timestamp
+    readonly at: Timestamp
   }
   /** The commitment and the digest of the signed document that holds it. */
   readonly commitment: { readonly hash: Digest; readonly document: Digest } | null

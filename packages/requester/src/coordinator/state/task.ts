@@ -148,8 +148,8 @@ export interface AgreedCheckpoint {
   readonly fuel: string
   readonly cpuTime: Milliseconds
   readonly bytes: number
-  /** The nodes that reported it or an earlier checkpoint of the task. Absent in older journals. */
-  readonly authors?: readonly NodeId[]
+  /** The nodes that reported it or an earlier checkpoint of the task, or null if they are unknown. */
+  readonly authors: readonly NodeId[] | null
 }
 
 export interface FailureRecord {
