@@ -16,20 +16,18 @@ import gc
 import io
 import itertools
 import operator
-import pickle
 import sys
 import types
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TypeVar
 
-from .codec_base import UserValue, is_a
+from .codec_base import UserValue
 from .random import RandomGenerator, is_generator, is_global_generator
 from .saved_objects import COLLECTIONS, DICTS, Saved, cell_content, instance_elements, is_own_class, save
+from .stand_ins import copying
+from .stand_ins.functions import CACHED_FUNCTION
 
 _Call = TypeVar("_Call")
-
-#: The type of a function that `functools.cache` or `functools.lru_cache` has wrapped.
-CACHED_FUNCTION = type(functools.lru_cache(len))
 
 #: The total `Saved.size` of the objects that are checked after every call.
 #: Checking all objects would take quadratic time.
@@ -266,50 +264,14 @@ def _holds_data_in_attributes(kind: type) -> bool:
     return is_namespace or any(hasattr(kind, marker) for marker in _LIBRARY_MARKERS)
 
 
-#: While `copy_call` runs: the objects that enter the copy without being pickled. For `_references[3]`, the
-#: pickle only says "call `_reference(3)`".
-_references: list[object] = []
-
-
-def _reference(index: int) -> object:
-    return _references[index]
-
-
-def _reduce_to_reference(value: object) -> tuple[object, tuple[int]]:
-    """Returns what to pickle so that unpickling gives this very object."""
-    _references.append(value)
-    return _reference, (len(_references) - 1,)
-
-
-class _Copier(pickle.Pickler):
-    """Pickles a call for `copy_call`. The copy shares code and the global generators with the original."""
-
-    def reducer_override(self, value: object) -> UserValue:
-        """Returns how to rebuild the value, or `NotImplemented` to have it pickled as usual."""
-        if value is _reference:
-            # This function resolves the references, so it cannot be one itself.
-            return NotImplemented
-        is_code = isinstance(value, (types.FunctionType, type, types.ModuleType, CACHED_FUNCTION))
-        # A sentinel, such as `MISSING = object()`, has nothing but its identity.
-        is_sentinel = type(value) is object or is_a(value, "builtins", "sentinel")
-        if is_code or is_sentinel:
-            return _reduce_to_reference(value)
-        if is_generator(value) and is_global_generator(value):
-            return _reduce_to_reference(value)
-        if is_generator(value) or is_a(value, "numpy", "ndarray"):
-            # The finished copy goes into `_references`, where `copy_call` also looks for the generators.
-            return _reduce_to_reference(copy.deepcopy(value))
-        return NotImplemented
-
-
 def copy_call(call: _Call) -> tuple[_Call, list[RandomGenerator]]:
     """Copies a call as sending it to a process would. Also returns the random generators in the copy."""
-    file = io.BytesIO()
-    try:
-        _Copier(file, protocol=4).dump(call)
-        # `_client.comparison.native_main` allows unpickling only in functions that it lists, such as this
-        # one. So this line must not move to a helper.
-        copied = pickle.loads(file.getvalue())
-        return copied, [value for value in _references if is_generator(value)]
-    finally:
-        _references.clear()
+    generators = []
+
+    def replace(value: object) -> object:
+        if not is_generator(value):
+            return copying.NO_REPLACEMENT
+        generators.append(value if is_global_generator(value) else copy.deepcopy(value))
+        return generators[-1]
+
+    return copying.copy(call, replace), generators

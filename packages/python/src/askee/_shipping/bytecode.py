@@ -15,26 +15,11 @@ _NESTING_FLAGS = inspect.CO_NESTED | inspect.CO_METHOD
 #: The members in which the body of a class stores its own place.
 _PLACE_MEMBERS = ("__firstlineno__", "__qualname__")
 #: The arguments of `CodeType`, in order.
-_CODE_FIELDS = [
-    "argcount",
-    "posonlyargcount",
-    "kwonlyargcount",
-    "nlocals",
-    "stacksize",
-    "flags",
-    "code",
-    "consts",
-    "names",
-    "varnames",
-    "filename",
-    "name",
-    "qualname",
-    "firstlineno",
-    "linetable",
-    "exceptiontable",
-    "freevars",
-    "cellvars",
-]
+_CODE_FIELDS = (
+    *("argcount", "posonlyargcount", "kwonlyargcount", "nlocals", "stacksize", "flags", "code", "consts"),
+    *("names", "varnames", "filename", "name", "qualname", "firstlineno", "linetable", "exceptiontable"),
+    *("freevars", "cellvars"),
+)
 
 
 def codes_in(code: CodeType) -> Iterator[CodeType]:

@@ -26,14 +26,7 @@ from .reduction import Computed, Reduction, reduce_to
 
 #: The members that Python creates or caches in any class.
 _AUTOMATIC = {
-    *(
-        "__dict__",
-        "__weakref__",
-        "__firstlineno__",
-        "__static_attributes__",
-        "__slotnames__",
-        "__signature__",
-    ),
+    *("__dict__", "__weakref__", "__firstlineno__", "__static_attributes__", "__slotnames__"),
     *("__annotate__", "__annotate_func__", "__annotations_cache__", "__classdictcell__"),
     *("__signature__", "__new_member__", "_abc_impl"),
 }

@@ -25,7 +25,7 @@ from .._errors import AskeeError, ResultDiffersWarning
 from .._guest import codec, rebuild, wire
 from .._guest.model import Model
 from .._guest.random import is_generator
-from .._guest.state import CACHED_FUNCTION
+from .._guest.stand_ins.functions import CACHED_FUNCTION
 from .._guest.wire import Namespace
 from .bytecode import codes_in, global_names, imported_names, pack_code
 from .classes import reduce_class

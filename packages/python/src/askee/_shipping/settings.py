@@ -19,7 +19,7 @@ import re
 import sys
 import types
 import warnings
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -27,10 +27,8 @@ from .._errors import AskeeError
 from .._guest.setting_groups import GROUPS
 from .._guest.settings import (
     Changes,
-    Filter,
     PlainFilter,
     PlainState,
-    PlainStep,
     PlainVariable,
     Step,
     Variable,
@@ -147,7 +145,7 @@ class TaskState:
             self._check_error_actions(changes)
             variables = self._select_variables(packages)
             filters = self._select_filters(names)
-            self._selections[key] = (changes, _plain_variables(variables), _plain_filters(filters))
+            self._selections[key] = (changes, list(map(_plain_variable, variables)), filters)
             self._check_locale(names)
         return self._selections[key]
 
@@ -188,7 +186,7 @@ class TaskState:
                     "Restore its default while you send the job",
                 )
 
-    def _select_filters(self, names: set[str]) -> list[Filter]:
+    def _select_filters(self, names: set[str]) -> list[PlainFilter]:
         """
         Returns the warning filters that can affect the code.
 
@@ -381,14 +379,9 @@ def _log_sent_variable(label: str) -> None:
     logging.getLogger("askee.advice").warning("Note: volunteers get your value of %s", label)
 
 
-def _portable_filter(live: _LiveFilter) -> Filter:
-    return Filter(
-        action=live.action,
-        message_pattern=_pattern_text(live.message),
-        category=category_name(live.category),
-        module_pattern=_pattern_text(live.module),
-        line=live.line,
-    )
+def _portable_filter(live: _LiveFilter) -> PlainFilter:
+    message, module = _pattern_text(live.message), _pattern_text(live.module)
+    return live.action, message, category_name(live.category), module, live.line
 
 
 def _pattern_text(pattern: re.Pattern[str] | str | None) -> str:
@@ -398,24 +391,6 @@ def _pattern_text(pattern: re.Pattern[str] | str | None) -> str:
     return str(getattr(pattern, "pattern", ""))
 
 
-def _plain_filters(filters: Iterable[Filter]) -> list[PlainFilter]:
-    return [
-        (rule.action, rule.message_pattern, rule.category, rule.module_pattern, rule.line) for rule in filters
-    ]
-
-
-def _plain_variables(variables: Sequence[Variable]) -> list[PlainVariable]:
-    """Converts variables to the plain tuples that are pickled."""
-    # A step that several variables share must become one shared tuple. Equal copies would change the pickle's
-    # bytes, and the results of earlier runs would no longer be found.
-    item_steps: dict[int, PlainStep] = {}
-
-    def plain_step(step: Step) -> PlainStep:
-        if isinstance(step, str):
-            return step
-        return item_steps.setdefault(id(step), (step.key,))
-
-    return [
-        (variable.module, tuple(map(plain_step, variable.steps)), variable.value, variable.is_in_place)
-        for variable in variables
-    ]
+def _plain_variable(variable: Variable) -> PlainVariable:
+    steps = tuple(step if isinstance(step, str) else (step.key,) for step in variable.steps)
+    return variable.module, steps, variable.value, variable.is_in_place

@@ -27,12 +27,11 @@ from ..._guest.files import changed_paths
 from ..._guest.isolation import SharedState
 from ..._guest.replacements import replace_function, without_own_entries
 from ..._guest.report import describe_exception
-from ..._guest.state import copy_call
 
 SCRATCH_VARIABLE = "ASKEE_SCRATCH"
-#: The functions that may unpickle, because they load only what this computer has pickled: the batch, and
-#: copies of its calls. Each must call the unpickler directly, for `_refuse_pickles` to recognize it.
-_TRUSTED_LOADERS = (wire.load_body.__code__, copy_call.__code__)
+#: The function that may unpickle, because it loads only the batch that this computer has pickled. It must
+#: call the unpickler directly, for `_refuse_pickles` to recognize it.
+_TRUSTED_LOADER = wire.load_body.__code__
 
 
 def main(seed_offset: int, seconds: float) -> None:
@@ -159,7 +158,7 @@ def _refuse_pickles(scratch: _ScratchFolder) -> None:
             return
         # The frame below an audit hook is that of the code which caused the event.
         loader = sys._getframe(1).f_code
-        if loader not in _TRUSTED_LOADERS:
+        if loader is not _TRUSTED_LOADER:
             scratch.stop("the function loads a pickle, which is safe only in the sandbox")
 
     sys.addaudithook(audit)

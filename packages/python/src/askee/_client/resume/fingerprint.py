@@ -13,7 +13,7 @@ from collections.abc import Sized
 from pathlib import Path
 from typing import NamedTuple, cast
 
-from ..._guest.state import CACHED_FUNCTION
+from ..._guest.stand_ins.functions import CACHED_FUNCTION
 from ..._shipping.bytecode import behavior
 from ..._shipping.files import Files, digest_content
 from ..._shipping.pickler import CallPickler

@@ -1,8 +1,8 @@
 """
 Copies values as sending them to another process does: by pickling and unpickling them.
 
-The imitated worker processes, queues and managers use this, so that a change on one side does not show on the
-other. Unlike real pickling, it passes some objects *by reference*, so that the copy contains the very same
+Each call of a batch gets its arguments in this way, and so do the imitated worker processes, queues and
+managers. Unlike real pickling, it passes some objects *by reference*, so that the copy contains the very same
 object: code, objects that belong to a library, and whatever cannot be pickled. The pickler puts such an
 object in a table, and writes only its index. The unpickler gets the same table.
 """
