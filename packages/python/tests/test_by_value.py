@@ -139,6 +139,18 @@ class Modules(unittest.TestCase):
         """
         self.assertEqual(run(script, model=model), ["(True, False, True, True, None, False)"])
 
+    def test_a_module_keeps_the_objects_that_it_shares_with_a_library(self):
+        library = "class Options: size = 1\noptions, MISSING = Options(), object()"
+        model = """
+            import decimal, library
+            from library import MISSING
+            context, options = decimal.getcontext(), library.options
+            def work(_, given=MISSING):
+                return given is MISSING, options is library.options, context is decimal.getcontext()
+        """
+        modules = {"model": model, "site-packages/library": library}
+        self.assertEqual(run("import model\nprint(attempt(model.work))", **modules), ["(True, True, True)"])
+
 
 class Keys(unittest.TestCase):
     SCRIPT = """

@@ -100,7 +100,7 @@ def reduce_class(kind: Any, key: str, made: list[type], is_library: Callable[[ob
         name=kind.__name__,
         bases=bases,
         own_ancestors=[ancestor for ancestor in kind.__mro__[1:] if not is_library(ancestor)],
-        body=_initial_body(kind, members),
+        body=_initial_body(kind, members, is_library),
         choices=_choices(kind),
     )
     state = wire.ClassState(
@@ -126,13 +126,19 @@ def _heading(kind: type, bases: tuple[type, ...], annotations: Namespace) -> str
     return f"{heading}  # {', '.join(names)}" if names else heading
 
 
-def _initial_body(kind: type, members: Namespace) -> Namespace:
-    """Returns the members to create the class with. A library's metaclass may read plain ones: `yaml_tag`."""
-    # In the body of an enum, a plain value would become a choice.
-    plain_types = () if isinstance(kind, enum.EnumType) else (str, int, float)
-    needed = {name: value for name, value in members.items() if name in _NEEDED_TO_CREATE}
-    plain = {name: value for name, value in members.items() if type(value) in plain_types}
-    return {"__qualname__": kind.__qualname__, **needed, **plain}
+def _initial_body(kind: type, members: Namespace, is_library: Callable[[object], bool]) -> Namespace:
+    """
+    Returns the members to create the class with.
+
+    A library's metaclass may read any member, such as `yaml_tag`. It gets those that cannot need the class.
+    """
+    body = {"__qualname__": kind.__qualname__}
+    for name, value in members.items():
+        is_plain = type(value) in (str, int, float) or (isinstance(value, type) and is_library(value))
+        # In the body of an enum, a plain value would become a choice.
+        if name in _NEEDED_TO_CREATE or (is_plain and not isinstance(kind, enum.EnumType)):
+            body[name] = value
+    return body
 
 
 def _choices(kind: Any) -> list[wire.Choice]:

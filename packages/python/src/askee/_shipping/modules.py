@@ -147,7 +147,7 @@ class Modules:
         top = top_of(name)
         if top in MAIN_MODULES or top in self.own or top not in sys.modules:
             return False
-        return top in _BUILT_IN or top in sys.stdlib_module_names or not is_local(self._all_roots(name))
+        return self.is_available(top) or top in sys.stdlib_module_names or not is_local(self._all_roots(name))
 
     def version_of(self, distribution: str) -> str | None:
         return self._runtime.packages.get(distribution)

@@ -5,8 +5,8 @@ A task imports their files, so that their top-level statements run there too. It
 each variable and member that the code can reach. The others stay private.
 
 A task *keeps* its own value if that is a definition in the file, if the loaded one cannot be sent, or if the
-loaded one describes this computer. The *parts* of a kept value, such as attributes and default arguments, are
-then treated in the same way.
+loaded one belongs to this computer or to a library. The *parts* of a kept value, such as attributes and
+default arguments, are then treated in the same way.
 """
 
 import enum
@@ -45,21 +45,30 @@ class _Place(NamedTuple):
         return _Place(self.module, (*self.path, *steps))
 
 
-class _Trial(NamedTuple):
+class Trial(NamedTuple):
+    """The outcome of pickling a value alone."""
+
+    pickled: bytes
+    #: Whether it has a copy of an object whose identity matters, such as a library's sentinel.
+    loses_identity: bool
+
+
+class _Verdict(NamedTuple):
     can_send: bool
-    has_local_path: bool
+    #: Whether a copy would mean something else in a task.
+    is_local: bool
 
 
 class OwnState:
     def __init__(
-        self, modules: Modules, script: Script, try_pickling: Callable[[object], bytes | None]
+        self, modules: Modules, script: Script, try_pickling: Callable[[object], Trial | None]
     ) -> None:
         self._modules = modules
         self._script = script
         self._try_pickling = try_pickling
         #: A cache of `_is_sent`.
         self._decisions: dict[_Place, bool] = {}
-        self._trials: dict[_Place, _Trial] = {}
+        self._verdicts: dict[_Place, _Verdict] = {}
         #: A cache of the names in the code of each kept value.
         self._kept_names: dict[_Place, set[str]] = {}
 
@@ -88,7 +97,7 @@ class OwnState:
         together = read_module_text(loaded.source).set_by_functions & used.keys()
         module = loaded.module.__name__
         is_complete = all(
-            self._try(_Place(module, (name,)), used[name]).can_send for name in sorted(together)
+            self._judge(_Place(module, (name,)), used[name]).can_send for name in sorted(together)
         )
         return set() if is_complete else together
 
@@ -149,24 +158,25 @@ class OwnState:
             loaded, place, value
         ):
             return False
-        trial = self._try(place, value)
+        verdict = self._judge(place, value)
         origins = self._script.changed.get(str(place))
         # A task repeats the top-level statements of the modules that it imports.
-        if not trial.can_send and any(origin not in self._modules.loaded for origin in origins or ()):
+        if not verdict.can_send and any(origin not in self._modules.loaded for origin in origins or ()):
             raise AskeeError(
                 "askee/cannot-send",
                 f"your code changes {place}, but its value cannot be sent. Change it in an initializer",
             )
-        return trial.can_send and (origins is not None or not trial.has_local_path)
+        return verdict.can_send and (origins is not None or not verdict.is_local)
 
-    def _try(self, place: _Place, value: object) -> _Trial:
-        if place not in self._trials:
-            pickled = self._try_pickling(value)
+    def _judge(self, place: _Place, value: object) -> _Verdict:
+        if place not in self._verdicts:
+            trial = self._try_pickling(value)
             module = self._modules.loaded[place.module].module
-            self._trials[place] = _Trial(
-                pickled is not None, _names_local_path(value, pickled or b"", module)
+            is_local = trial is not None and (
+                trial.loses_identity or _names_local_path(value, trial.pickled, module)
             )
-        return self._trials[place]
+            self._verdicts[place] = _Verdict(can_send=trial is not None, is_local=is_local)
+        return self._verdicts[place]
 
     def _is_made_by_task(self, loaded: LoadedModule, place: _Place, value: object) -> bool:
         """Whether the task's import gives a value that is as good, or suits its platform better."""

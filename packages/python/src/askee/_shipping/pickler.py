@@ -38,6 +38,7 @@ from .numba import reduce_numba
 from .reducers import (
     Definition,
     is_importable,
+    is_library_state,
     is_row_class,
     is_single_dispatch,
     needs_codec,
@@ -111,6 +112,8 @@ class CallPickler(pickle.Pickler):
         self.imported_classes: dict[type, None] = {}
         #: The `id` of each bare `object()` that was pickled as a copy.
         self.copied_sentinels: set[int] = set()
+        #: Whether a trial has copied an object that a library holds.
+        self.has_copied_library_state = False
         self._calls = calls
         self._shipment = shipment
         self._modules = shipment.modules
@@ -320,6 +323,8 @@ class CallPickler(pickle.Pickler):
             return getattr, (value.__self__, value.__name__)
         if isinstance(value, BuiltinFunctionType):
             self._record_builtin(value)
+        if self._calls is None and self._is_library(type(value)) and is_library_state(value):
+            self.has_copied_library_state = True
         special = reduce_global_generator(value) or reduce_descriptor(value) or reduce_annotation(value)
         return special or self._reduce_data(value)
 

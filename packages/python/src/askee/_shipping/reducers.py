@@ -85,6 +85,22 @@ def reduce_global_generator(value: object) -> Reduction | None:
     return None
 
 
+def is_library_state(value: object) -> bool:
+    """Whether a library holds this very object, such as `mpmath.mp`, and pickle would make a copy of it."""
+    kind = type(value)
+    if kind.__module__ == "decimal":
+        return value is sys.modules["decimal"].getcontext()
+    if (
+        callable(value)
+        or kind.__reduce__ is not object.__reduce__
+        or kind.__reduce_ex__ is not object.__reduce_ex__
+    ):
+        return False
+    # The class of `mpmath.mp` is defined in a submodule.
+    modules = (sys.modules.get(name) for name in (kind.__module__, kind.__module__.partition(".")[0]))
+    return any(value is held for module in modules for held in getattr(module, "__dict__", {}).values())
+
+
 def reduce_descriptor(value: Any) -> Reduction | None:
     """Serializes the wrappers of methods, and the read-only dicts of classes, all of which pickle refuses."""
     arguments: tuple[object, ...]

@@ -21,7 +21,7 @@ from .classes import members_of
 from .files import item_digest, item_path
 from .library_variables import scan_script
 from .modules import Modules
-from .own_state import OwnState
+from .own_state import OwnState, Trial
 from .pickler import CallPickler
 from .reducers import LARGE_BYTES
 from .settings import Settings, TaskState
@@ -181,14 +181,15 @@ class Shipment:
         """Whether pickling the value succeeds. The modules, files and classes that it needs stay added."""
         return self._try_pickling(value) is not None
 
-    def _try_pickling(self, value: object) -> bytes | None:
+    def _try_pickling(self, value: object) -> Trial | None:
         file = io.BytesIO()
+        pickler = CallPickler(file, self, calls=None)
         try:
-            CallPickler(file, self, calls=None).dump(value)
+            pickler.dump(value)
         except Exception:
             # A value's own `__reduce__` or `__getstate__` may raise anything.
             return None
-        return file.getvalue()
+        return Trial(file.getvalue(), bool(pickler.copied_sentinels) or pickler.has_copied_library_state)
 
     def _explain_failure(self, error: Exception, pickler: CallPickler) -> AskeeError:
         """Names the member of a class that cannot be sent, or else the function's variables."""
