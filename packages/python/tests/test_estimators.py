@@ -9,7 +9,19 @@ import unittest
 from support.scripts import run
 
 SKLEARN = {
-    "site-packages/sklearn/__init__": "",
+    "site-packages/sklearn/__init__": "from . import _config",
+    "site-packages/sklearn/_config": """
+import os
+_global_config = {"display": "diagram"} if "SANDBOX" in os.environ else {"display": "diagram", "added": False}
+""",
+    "site-packages/sklearn/utils/parallel": """
+import os
+class _FuncWrapper: pass
+if "SANDBOX" in os.environ:
+    def fit(size=1): return size
+else:
+    def fit(size=1, added=None): return size
+""",
     "site-packages/sklearn/utils/__init__": "",
     "site-packages/sklearn/utils/_param_validation": """
 def validate_parameter_constraints(constraints, params, caller_name):
@@ -69,6 +81,19 @@ class Estimators(unittest.TestCase):
             "\n".join(warned),
             r"^Model\(solver='old'\) does not reach .* uses 'new'\nModel\(removed=0\) .* no such parameter$",
         )
+
+    def test_a_setting_or_option_that_the_runtime_lacks_is_left_out_unless_it_was_changed(self):
+        script = """
+            import sklearn
+            from sklearn.utils.parallel import _FuncWrapper, fit
+            sklearn.__version__ = "1.10.0"
+            call = _FuncWrapper()
+            call.config, call.function = {"display": "text", "added": False}, fit
+            def work(added): return call.config, call.function(size=2, added=added)
+            for result in askee.map(work, [None, {"begin": {}}, 3], local=True, compare="off"):
+                print("unexpected keyword argument 'added'" in result.error if result.error else result.value)
+        """
+        self.assertEqual(run(script, **SKLEARN), [*["({'display': 'text'}, 2)"] * 2, "True"])
 
     def test_a_changed_parameter_that_the_runtime_lacks_fails_the_call_with_the_advice(self):
         self.assertRegex(

@@ -18,7 +18,7 @@ from support.values import HAS_SCIENCE, PLAIN
 from askee import Model
 from askee._client.comparison.difference import judge
 from askee._guest import codec
-from askee._guest.settings import apply_state, problems, read_changes
+from askee._guest.settings import apply_state, read_changes
 
 
 def place(remote, native, again=None):
@@ -138,8 +138,8 @@ class Libraries(unittest.TestCase):
         self.assertEqual(
             within("default", 6, "ignore", lambda: apply_state(changes, []) or observe()), expected
         )
-        apply_state({"pandas": {"removed": 1}}, [])
-        self.assertIn("removed=1 (pandas) does not apply", problems.pop())
+        with self.assertRaisesRegex(RuntimeError, r"removed=1 \(pandas\) cannot be applied in a task"):
+            apply_state({"pandas": {"removed": 1}}, [])
 
     def test_a_model_is_read_from_a_pickle_or_any_file_of_joblib(self):
         import joblib

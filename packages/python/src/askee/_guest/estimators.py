@@ -1,11 +1,15 @@
 """
-Constructs an estimator from its parameters, in a task whose scikit-learn is not the researcher's version.
+Adapts estimators, settings and calls to a task whose scikit-learn is not the researcher's version.
 
 Unpickling calls `remake_estimator`, with the arguments that `_shipping.estimators` chose. Defaults differ
 between versions, so the researcher's defaults are passed explicitly wherever the task's version accepts them.
 """
 
 from __future__ import annotations
+
+from collections.abc import Callable
+
+from .settings import is_equal
 
 #: Warnings about parameters that did not reach the task. Every call issues them all.
 problems: list[str] = []
@@ -16,6 +20,26 @@ def complete_config(changed: dict[str, object]) -> dict[str, object]:
     import sklearn
 
     return {**sklearn._config._global_config, **changed}
+
+
+def call_compatibly(
+    function: Callable[..., object], defaults: dict[str, object], /, *args: object, **kwargs: object
+) -> object:
+    """
+    Calls a function of scikit-learn without the options that it lacks here, if they ask for nothing.
+
+    :param defaults: the default arguments in the researcher's version
+    """
+    known = parameter_defaults(function)
+    for name in (kwargs.keys() & defaults.keys()) - known.keys():
+        if _is_empty(kwargs[name]) or is_equal(kwargs[name], defaults[name]):
+            del kwargs[name]
+    return function(*args, **kwargs)
+
+
+def _is_empty(value: object) -> bool:
+    """Whether the value is a dict with nothing but such dicts, as for metadata that nobody has requested."""
+    return isinstance(value, dict) and all(map(_is_empty, value.values()))
 
 
 def remake_estimator(
@@ -31,7 +55,7 @@ def remake_estimator(
     :param stated: the names in `defaults` that the script mentions, and so may have passed on purpose. They
         are kept even if they are deprecated, and dropping one causes a warning
     """
-    task_defaults = constructor_defaults(kind)
+    task_defaults = parameter_defaults(kind)
     kept = {}
     for name, value in defaults.items():
         # A default such as `n_init="warn"` has a meaning only in the researcher's version.
@@ -48,11 +72,11 @@ def remake_estimator(
     return kind(**kept, **changed)
 
 
-def constructor_defaults(kind: type) -> dict[str, object]:
+def parameter_defaults(function: Callable[..., object]) -> dict[str, object]:
     # Every task imports this module, but few need `inspect`.
     import inspect
 
-    return {name: parameter.default for name, parameter in inspect.signature(kind).parameters.items()}
+    return {name: parameter.default for name, parameter in inspect.signature(function).parameters.items()}
 
 
 def _is_placeholder(default: object, *words: str) -> bool:

@@ -4,13 +4,15 @@ Decides how scikit-learn's objects are sent, because their pickles are valid onl
 If volunteers have another version, an unfitted estimator is sent as its parameters, for `_guest.estimators`.
 """
 
+import functools
 import re
 import sys
+from types import FunctionType
 from typing import Any
 
 from .._errors import AskeeError
 from .._guest.codec import is_a
-from .._guest.estimators import complete_config, constructor_defaults, remake_estimator
+from .._guest.estimators import call_compatibly, complete_config, parameter_defaults, remake_estimator
 from .._guest.settings import is_equal
 from .._limits import warn_without_raising
 from .modules import Modules
@@ -57,11 +59,14 @@ def _reduce_delayed_call(wrapper: Any) -> Reduction:
     """
     Pickles the wrapper in which scikit-learn passes its configuration to a worker.
 
-    Only the changed settings are sent, because another version rejects those that it lacks.
+    Another version rejects the settings and options that it lacks, so it gets only the changed ones.
     """
     defaults = sys.modules["sklearn"]._config._global_config
     changed = {key: value for key, value in wrapper.config.items() if not is_equal(value, defaults.get(key))}
     state = {**vars(wrapper), "config": Computed(complete_config, changed)}
+    if isinstance(wrapper.function, FunctionType) and str(wrapper.function.__module__).startswith("sklearn."):
+        options = parameter_defaults(wrapper.function)
+        state["function"] = functools.partial(call_compatibly, wrapper.function, options)
     return reduce_to(object.__new__, (type(wrapper),), state=state)
 
 
@@ -97,7 +102,7 @@ def _reduce_to_parameters(estimator: _Estimator, stated: frozenset[str]) -> Redu
     """Pickles an estimator as a call of its constructor, and the attributes that it has gained since."""
     kind = type(estimator)
     parameters = estimator.get_params(deep=False)
-    changed, defaults = _split_parameters(parameters, constructor_defaults(kind))
+    changed, defaults = _split_parameters(parameters, parameter_defaults(kind))
     # A new instance shows which attributes the constructor sets. Methods such as `set_output` add others.
     constructed = vars(kind(**parameters))
     added = {name: value for name, value in vars(estimator).items() if name not in constructed}
