@@ -139,6 +139,23 @@ class Modules(unittest.TestCase):
         """
         self.assertEqual(run(script, model=model), ["(True, False, True, True, None, False)"])
 
+    def test_a_renamed_function_gets_its_variables_and_a_broken_file_is_refused(self):
+        model = """
+            N = 1
+            work = lambda _: N
+            work.__qualname__ = "work"
+        """
+        script = """
+            import model
+            model.N = 2
+            print(attempt(model.work))
+            pathlib.Path("model.py").write_text("def")
+            print(attempt(model.work))
+        """
+        value, refusal = run(script, model=model)
+        self.assertEqual(value, "2")
+        self.assertIn("volunteers would get a syntax error", refusal)
+
     def test_a_module_keeps_the_objects_that_it_shares_with_a_library(self):
         library = "class Options: size = 1\noptions, MISSING = Options(), object()"
         model = """

@@ -102,17 +102,23 @@ def refuse_edited_functions(module: ModuleType, file: Path, source: bytes) -> No
     # An import hook, such as that of pytest, compiles other code than the file has.
     if type(vars(module).get("__loader__")) is not SourceFileLoader:
         return
+    if difference := next(_differences(module, _compile_by_name(source)), None):
+        raise AskeeError(
+            "askee/no-source",
+            f"{file} has changed since it was loaded, so volunteers would {difference}. "
+            f"Load it again: importlib.reload({module.__name__})",
+        )
+
+
+def _differences(module: ModuleType, written: dict[str, list[CodeType]]) -> Iterator[str]:
+    if not written:
+        yield "get a syntax error"
     for value in list(vars(module).values()):
         for function in functions_in(value, {module.__name__}):
             code = function.__code__
-            written = _compile_by_name(source).get(code.co_qualname)
-            is_from_file = written and code.co_filename == module.__file__
-            if is_from_file and code not in written and behavior(code) not in map(behavior, written):
-                raise AskeeError(
-                    "askee/no-source",
-                    f"{file} has changed since it was loaded, so volunteers would run another function "
-                    f"{code.co_qualname}. Load it again: importlib.reload({module.__name__})",
-                )
+            namesakes = written.get(code.co_qualname) if code.co_filename == module.__file__ else None
+            if namesakes and code not in namesakes and behavior(code) not in map(behavior, namesakes):
+                yield f"run another function {code.co_qualname}"
 
 
 @functools.lru_cache(maxsize=256)

@@ -12,7 +12,7 @@ default arguments, are then treated in the same way.
 import enum
 import os
 import sys
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator
 from pathlib import Path
 from types import FunctionType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
@@ -28,6 +28,8 @@ from .module_text import read_module_text
 from .modules import LoadedModule, Modules
 from .session import MAIN_MODULES, closure_of, functions_in, is_portable, wrapped_parts
 
+#: Attributes and indexes, which lead from one value to another.
+type _Steps = tuple[str | int, ...]
 #: How many steps may lead from a module to a value.
 _MAX_DEPTH = 8
 
@@ -36,7 +38,7 @@ class _Place(NamedTuple):
     """A variable of a module, or a part of one."""
 
     module: str
-    path: tuple[str | int, ...]
+    path: _Steps
 
     def __str__(self) -> str:
         return ".".join(map(str, (self.module, *self.path)))
@@ -66,11 +68,10 @@ class OwnState:
         self._modules = modules
         self._script = script
         self._try_pickling = try_pickling
-        #: A cache of `_is_sent`.
+        # The caches of `_is_sent`, `_judge` and `_names_in`. Each batch asks again.
         self._decisions: dict[_Place, bool] = {}
         self._verdicts: dict[_Place, _Verdict] = {}
-        #: A cache of the names in the code of each kept value.
-        self._kept_names: dict[_Place, set[str]] = {}
+        self._names: dict[_Place, set[str]] = {}
 
     def assignments(self, classes: Iterable[type], names: set[str]) -> Iterator[Assignment]:
         """
@@ -125,38 +126,42 @@ class OwnState:
     def _visit(self, place: _Place, value: object, names: set[str]) -> Iterator[Assignment]:
         if place not in self._decisions:
             self._decisions[place] = self._is_sent(place, value)
-        if self._decisions[place]:
-            yield Assignment(*place, value)
-        else:
+        if not self._decisions[place]:
             yield from self._visit_kept(place, value, names)
+            return
+        yield Assignment(*place, value)
+        if isinstance(value, FunctionType):
+            # The pickler does not read a function that it can send by name.
+            names |= self._names_in(place, value)
+
+    def _names_in(self, place: _Place, value: object) -> set[str]:
+        """Returns the names that the researcher's functions in a value use."""
+        if place not in self._names:
+            functions = functions_in(value, self._modules.loaded)
+            codes = [code for function in functions for code in codes_in(function.__code__)]
+            self._names[place] = {name for code in codes for name in code.co_names}
+        return self._names[place]
 
     def _visit_kept(self, place: _Place, value: object, names: set[str]) -> Iterator[Assignment]:
-        own = set(self._modules.loaded)
-        if place not in self._kept_names:
-            codes = [code for function in functions_in(value, own) for code in codes_in(function.__code__)]
-            self._kept_names[place] = {name for code in codes for name in code.co_names}
-        names |= self._kept_names[place]
+        names |= self._names_in(place, value)
         if len(place.path) >= _MAX_DEPTH or isinstance(value, (type, ModuleType)):
             return
-        for steps, part in _data_parts(value, names, own):
+        for steps, part in _data_parts(value, names, self._modules.loaded):
             yield from self._visit(place.below(*steps), part, names)
         for attribute, wrapped in wrapped_parts(value).items():
             yield from self._visit_kept(place.below(attribute), wrapped, names)
 
     def _is_patched(self, place: _Place, value: object) -> bool:
         """Whether a statement assigns the place from outside of its module, or it has the script's code."""
-        is_class = isinstance(value, type)
-        return str(place) in self._script.assigned or (
-            not is_class and any(functions_in(value, MAIN_MODULES))
-        )
+        has_script_code = not isinstance(value, type) and any(functions_in(value, MAIN_MODULES))
+        return has_script_code or str(place) in self._script.assigned
 
     def _is_sent(self, place: _Place, value: object) -> bool:
         """:raises AskeeError: `askee/cannot-send` if the script has changed a value that cannot be sent"""
         loaded = self._modules.loaded[place.module]
         is_reassigned = place.module in self._script.reassigned_owners and is_portable(value)
-        if not (self._is_patched(place, value) or is_reassigned) and self._is_made_by_task(
-            loaded, place, value
-        ):
+        is_replaced = is_reassigned or self._is_patched(place, value)
+        if not is_replaced and self._is_made_by_task(loaded, place, value):
             return False
         verdict = self._judge(place, value)
         origins = self._script.changed.get(str(place))
@@ -211,7 +216,7 @@ def _is_defined_at(place: _Place, value: object) -> bool:
     return any(f"{place.module}.{function.__code__.co_qualname}" == str(place) for function in functions)
 
 
-def _data_parts(value: Any, names: set[str], own: set[str]) -> Iterator[tuple[tuple[str | int, ...], object]]:
+def _data_parts(value: Any, names: set[str], own: Container[str]) -> Iterator[tuple[_Steps, object]]:
     """Yields the steps to each part of a kept value that the code may use, with that part."""
     is_own_instance = type(value).__module__ in own
     if is_own_instance:
@@ -227,7 +232,7 @@ def _data_parts(value: Any, names: set[str], own: set[str]) -> Iterator[tuple[tu
                 yield (name,), part
 
 
-def _closure_parts(function: FunctionType) -> Iterator[tuple[tuple[str | int, ...], object]]:
+def _closure_parts(function: FunctionType) -> Iterator[tuple[_Steps, object]]:
     """Yields the data that a decorator keeps around a function."""
     if function.__code__.co_qualname.startswith("__create_fn__."):
         # The closure of a dataclass's method has that module's internals.
