@@ -123,3 +123,8 @@ export function decodeText(
 }
 
 export { formatPairingCode, listPairingCodes, parsePairingCode } from './pairing-code.ts'
+
+/** Formats a time in the local time zone, such as `2026-01-05 22:00`. */
+export function formatLocalTime(at: number): string {
+  return new Date(at).toLocaleString('sv-SE').slice(0, 16)
+}

@@ -12,7 +12,7 @@ from pathlib import Path
 from unittest import mock
 
 import askee
-from askee._client import recorded, stored
+from askee._client import stored
 from askee._guest import codec
 from askee._guest.wire import ANSWER_FILE, Answer, dump_answers
 
@@ -37,7 +37,7 @@ class RecordedTest(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.path = folder.name
-        patch = mock.patch.object(recorded, "run_askee")
+        patch = mock.patch("askee._client.record.run_askee")
         self.command = patch.start()
         self.addCleanup(patch.stop)
 
@@ -81,6 +81,14 @@ class RecordedTest(unittest.TestCase):
         errors = [result.error for result in results[1:]]
         self.assertEqual(errors, ["the program ended with exit code 3: broken", "no result: lost"])
 
+    def test_no_error_has_a_record_s_control_characters(self) -> None:
+        tasks = [task("a", None, reason="\x1b[2J"), task("b", program_output(2, b"\x1b[2J", 3))]
+        errors = [result.error for result in self.read(tasks, has_positions=False)]
+        self.prints({"error": {"code": "record/different", "message": "\x1b[2J"}})
+        with self.assertRaises(askee.AskeeError) as raised:
+            askee.results(Path(self.path))
+        self.assertEqual([str(error)[-9:] for error in (*errors, raised.exception)], ["\\u001b[2J"] * 3)
+
     def test_a_changed_record_is_refused(self) -> None:
         self.prints({"error": {"code": "record/different", "message": "NOT VERIFIED"}})
         self.assertEqual(self.error_code(self.path), "record/different")
@@ -95,9 +103,9 @@ class RecordedTest(unittest.TestCase):
         self.assertEqual(self.error_code(Path(self.path)), "record/absent")
 
     def test_a_job_comes_before_a_path_of_the_same_name(self) -> None:
-        campaign = {"id": "a" * 64, "purpose": self.path}
+        found = {"campaigns": [{"id": "a" * 64}], "notes": []}
         with mock.patch.object(stored, "Agent") as agent, mock.patch.object(stored, "_read_tasks") as read:
-            agent.return_value.ask.side_effect = [[campaign], {"confidence": None}]
+            agent.return_value.ask.side_effect = [found, {"confidence": None}]
             read.return_value = [("a.txt", askee.Result(0, None, b"of the job"), {})]
             self.assertEqual(askee.results(self.path, data=self.path).values(), [b"of the job"])
         self.command.assert_not_called()

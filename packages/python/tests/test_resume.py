@@ -180,22 +180,9 @@ class StoredJobs(ScriptRuns):
             class Point:
                 x: int
         """
-        self.script(
-            point,
-            "run(Point, [7], name='points')",
-            "run(abs, [1], name='twice')",
-            "run(abs, [2], name='twice')",
-        )
+        self.script(point, "run(Point, [7], name='points')")
         script = """
-            print([askee.results("points", classes=[Point])[0].value.x, askee.results("0aaa")[0].error])
-            for name in ("twice", "none"):
-                try:
-                    askee.results(name)
-                except askee.AskeeError as error:
-                    print(repr(error.code))
+            print([askee.results("points", classes=[Point])[0].value.x, askee.results("points")[0].error])
         """
         refusal = "its result has an instance of your class Point: pass classes=[Point]"
-        self.assertEqual(
-            self.script(point, script, name="other"),
-            [[7, refusal], "compute/ambiguous-campaign", "compute/unknown-campaign"],
-        )
+        self.assertEqual(self.script(point, script, name="other"), [7, refusal])

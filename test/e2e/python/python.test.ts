@@ -101,6 +101,16 @@ print(*(result.error for result in waiting))
     expect(stdout).toBe('3.000000, 2.000000, 1.000000,\n')
     // A list that only overlaps is another job.
     expect((await send('["3", "4"]')).stdout).not.toBe(first.stdout)
+    const refused = await python(`import askee
+for name in ("1+1 ä", "means"):
+    try:
+        print(len(askee.results(name)))
+    except askee.AskeeError as error:
+        print(error.code, name in str(error))`)
+    expect([refused.stdout, refused.stderr]).toEqual([
+      'compute/unknown-campaign True\n2\n',
+      expect.stringContaining('2 jobs of one script have this name'),
+    ])
     const printed = await askee(['results', first.stdout.trim(), '--json', '--data', at('requester')])
     const { tasks }: { tasks: { index: number; name: string }[] } = JSON.parse(printed.stdout)
     expect(tasks.map(({ index, name }) => `${index} ${name}`).sort()).toEqual(['0 0', '1 1', '2 2'])

@@ -5,11 +5,6 @@ export function formatUtcMinute(at: number): string {
   return `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC`
 }
 
-/** Formats a time in the local time zone, such as `2026-01-05 22:00`. */
-export function formatLocalTime(at: number): string {
-  return new Date(at).toLocaleString('sv-SE').slice(0, 16)
-}
-
 /**
  * Formats the estimated remaining time, based on the rate so far. Returns an empty string if there is no estimate.
  * @param done the number of finished items

@@ -8,7 +8,7 @@ import {
   taskFailureSchema,
 } from './campaigns.ts'
 import { hexDigestSchema, queryInteger } from './common.ts'
-import { jobLabelsSchema } from './queue.ts'
+import { jobLabelsSchema, taskNamesSchema } from './queue.ts'
 
 const MAX_RUN_BYTES = 128 * 1024 * 1024
 const campaign = campaignSubmissionSchema.shape
@@ -256,6 +256,16 @@ export const runRoutes = {
     query: z.strictObject({ idleMs: queryInteger(0, Number.MAX_SAFE_INTEGER).default(0) }),
     response: z.object({ notices: z.array(noticeSchema) }),
     client: (send) => (id: string, idleMs: number) => send({ params: { id }, query: { idleMs } }),
+  }),
+  /** @throws AskeeError `compute/unknown-campaign`, `compute/ambiguous-campaign` */
+  findRun: get('/v1/runs/find', {
+    summary: 'The campaigns of the job with a name or the beginning of an id, as askee results selects it',
+    query: z.strictObject({ job: z.string() }),
+    response: z.object({
+      /** Oldest first. A task that was submitted without a name has its index as its name. */
+      campaigns: z.array(z.object({ id: z.string(), job: jobLabelsSchema, names: taskNamesSchema })),
+      notes: z.array(phraseSchema),
+    }),
   }),
   runReport: get('/v1/runs/:id/report', {
     summary: "The notices of a campaign with its progress, its failures, and the project's warnings",

@@ -159,7 +159,7 @@ class Agent:
             words = ["status", "--json", f"--data={self.control.parent}", f"--control={self.control}"]
             printed = run_askee(words, folder=None).stdout
             problem = json.loads(printed)["error"]
-            return AskeeError(problem["code"], with_keywords([problem["message"]]))
+            return AskeeError(problem["code"], problem["message"])
         return None
 
 

@@ -244,15 +244,8 @@ class Campaign(Iterator[Result], Queued):
             output = self._agent.read("GET", f"/v1/campaigns/{self.id}/outputs/{line['digest']}")
         else:
             output = base64.b64decode(line["output"])
-        trap = line["trap"]
-        try:
-            ending = read_output(output) if self._is_program else ProgramOutput(output, exit_code=0)
-        except AskeeError as malformed:
-            # With f = 0 a single volunteer can send anything. That must not cost the other results.
-            return Result(index, given, error=str(malformed))
-        error = _exit_text(ending) if trap is None else self._advice.get(trap, trap)
-        result = Result(index, given, ending.stdout, ending.stderr, ending.files, error, _exit_code=ending.exit_code, _fuel=int(line.get("fuel", 0)))
-        return replace(result, _missed_paths=tuple(ending.missed_paths)) if ending.missed_paths else result
+        trap = self._advice.get(line["trap"], line["trap"])
+        return replace(decode_task(output, self._is_program, trap), index=index, input=given, _fuel=int(line.get("fuel", 0)))
 
     def _advise(self, failure: Mapping[str, str]) -> str:
         return str(self._advice.get(failure["code"], self._advice.get(failure["cause"], "")))
@@ -337,6 +330,17 @@ def fetch_confidence(agent: Agent, job: str, results: Collection[Result] = (), h
     query = "?doubt=no-success" if has_only_failures else "?doubt=warnings" if has_warnings else ""
     confidence: dict[str, Any] | None = agent.ask("GET", f"/v1/runs/{job}/confidence{query}")["confidence"]
     return confidence
+
+
+def decode_task(output: bytes, is_program: bool, trap: str | None) -> Result:
+    """Returns the result of a task with this output. The caller sets its index and its input."""
+    try:
+        ending = read_output(output) if is_program else ProgramOutput(output, exit_code=0)
+    except AskeeError as malformed:
+        # With f = 0 a single volunteer can send anything. That must not cost the other results.
+        return Result(0, None, error=str(malformed))
+    error = _exit_text(ending) if trap is None else escape_controls(trap)
+    return Result(0, None, ending.stdout, ending.stderr, ending.files, error, _exit_code=ending.exit_code, _missed_paths=tuple(ending.missed_paths))
 
 
 def _exit_text(ending: ProgramOutput) -> str | None:

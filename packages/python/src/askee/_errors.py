@@ -10,7 +10,8 @@ class AskeeError(Exception):
     """An error with a code and a message. Tell errors apart by `code`, never by the message."""
 
     def __init__(self, code: str, message: str) -> None:
-        super().__init__(message)
+        # The message may quote a volunteer's output, a record or the agent, and tracebacks go to terminals.
+        super().__init__(escape_controls(message))
         self.code = code
 
     def __reduce__(self) -> Any:
@@ -21,10 +22,6 @@ class AskeeError(Exception):
 
 class TaskFailed(AskeeError):
     """The program failed on one input."""
-
-    def __init__(self, code: str, message: str) -> None:
-        # The message may quote a volunteer's output, and tracebacks go to terminals.
-        super().__init__(code, escape_controls(message))
 
 
 class RemoteError(TaskFailed):

@@ -1,3 +1,4 @@
+import dataclasses
 import os
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, overload
@@ -115,43 +116,8 @@ def map(  # type: ignore[misc]
     :param host: `user@server`, to use that computer's agent over ssh. Default: `ASKEE_HOST`
     :raises AskeeError: if a problem is found before any work is sent
     """
-    options = Options(
-        name=name,
-        priority=priority,
-        resume=resume,
-        idempotency_key=idempotency_key,
-        admit=admit,
-        invitation=invitation,
-        purpose=purpose,
-        kind=kind,
-        f=f,
-        engines=engines,
-        assurance=assurance,
-        referee=referee,
-        referee_budget=referee_budget,
-        time=time,
-        memory_mb=memory_mb,
-        output_kb=output_kb,
-        fuel=fuel,
-        wall_seconds=wall_seconds,
-        deadline_minutes=deadline_minutes,
-        data=data,
-        control=control,
-        host=host,
-        files=listed("files", files),
-        modules=listed("modules", modules),
-        exclude_modules=listed("exclude_modules", exclude_modules),
-        runtime=runtime,
-        snapshot=snapshot,
-        local=local,
-        batch_size=batch_size,
-        progress=progress,
-        compare=compare,
-        compare_seconds=compare_seconds,
-        max_workers=max_workers,
-        initializer=initializer,
-        initargs=initargs,
-    )
+    arguments = locals()
+    options = Options(**{field.name: arguments[field.name] for field in dataclasses.fields(Options)})
     given, words = listed("inputs", inputs), listed("args", args)
     if callable(program):
         if words:

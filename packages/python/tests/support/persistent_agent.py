@@ -100,6 +100,12 @@ def route(segments, body):
             return {"projectNotices": project_notices, "notices": [], "answers": 0, "lostBlocks": []}
         case ["runs", _, "confidence"]:
             return {"confidence": {"results": 1, "summary": requests[-1][0].partition("?doubt=")[2]}}
+        case ["runs", "find"]:
+            name = requests[-1][0].partition("=")[2]
+            return {
+                "campaigns": [one for one in campaigns.values() if one["job"]["name"] == name],
+                "notes": [],
+            }
         case ["campaigns"]:
             return list(reversed(campaigns.values()))
         case ["campaigns", campaign, "annotate"]:
@@ -118,7 +124,6 @@ def submit(request):
         "job": {**request["job"], "name": request["options"].get("name")},
         "names": [",".join(map(str, task["positions"])) for task in request["tasks"]],
         "state": "running",
-        "purpose": "",
         "tasks": len(inputs),
         "accepted": 0,
         "undecided": 0,

@@ -1,5 +1,12 @@
 /** Serves the job engine to clients in other languages. */
-import { createClient, explainMove, qualifyConfidence, type runRoutes } from '@askee/client'
+import {
+  createClient,
+  explainMove,
+  type Phrase,
+  qualifyConfidence,
+  type runRoutes,
+  selectJobs,
+} from '@askee/client'
 import { AskeeError } from '@askee/core'
 import type { Runs } from '@askee/jobs'
 import type { Uses } from '../../http/components.ts'
@@ -35,6 +42,19 @@ export function createRunHandlers(
     },
     joinRun: async ({ body }) => (await openRuns()).join(body),
     submitRun: async ({ body }) => (await openRuns()).submit(body),
+    findRun: async ({ query }) => {
+      const notes: Phrase[] = []
+      const jobs = selectJobs(await client.campaigns(), [query.job], 'none', (text) => notes.push([text]))
+      const campaigns = (jobs[0]?.campaigns ?? []).map(({ id, job = {}, tasks }) => {
+        const names = requester.taskNames(requester.find(id))
+        return {
+          id,
+          job,
+          names: names?.slice() ?? Array.from({ length: tasks }, (_, index) => String(index)),
+        }
+      })
+      return { campaigns, notes }
+    },
     runReport: async ({ params, query }) =>
       (await loadEngine()).reportToWaitingUser(client, await findRunning(params.id), query),
     runNotices: async ({ params, query }) => {

@@ -1,8 +1,7 @@
 import type { AlarmAnswer, AlarmKind, AlarmView, ControlClient } from '@askee/client'
-import { shortNodeId } from '@askee/core/text'
+import { formatLocalTime, shortNodeId } from '@askee/core/text'
 import { describeAlarm, findByCode } from '@askee/dashboard/english'
 import { escapeTerminalText } from '../../terminal/output.ts'
-import { formatLocalTime } from '../../terminal/time.ts'
 
 /** How many alarms a command shows beside its own output. */
 const MAX_LISTED = 5

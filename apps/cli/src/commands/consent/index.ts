@@ -6,6 +6,7 @@ import type {
   RevocationResultView,
 } from '@askee/client'
 import { AskeeError, shellQuote } from '@askee/core'
+import { formatLocalTime } from '@askee/core/text'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
@@ -18,7 +19,6 @@ import {
   printToStdout,
 } from '../../terminal/output.ts'
 import { alignRight, formatTable } from '../../terminal/table.ts'
-import { formatLocalTime } from '../../terminal/time.ts'
 import { formatAlarms } from '../alarms/format.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { readTextArgument } from '../files.ts'

@@ -1,4 +1,5 @@
 import { createLogger, shellQuote } from '@askee/core'
+import { formatLocalTime } from '@askee/core/text'
 import { Argument, Command, InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
 import { extractKeyUnlockOptions, printNpxHint } from '../../terminal/hints.ts'
@@ -12,7 +13,6 @@ import {
   printToStdout,
 } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { formatLocalTime } from '../../terminal/time.ts'
 import { waitForStop } from '../agent/agent.ts'
 import { createCommandGroup, createIntegerParser, JSON_OPTION } from '../options.ts'
 import { type AuthorityOptions, createAuthoritySubcommand, toAuthorityInit } from '../trust/authority.ts'

@@ -1,10 +1,10 @@
 import type { FleetView } from '@askee/client'
+import { formatLocalTime } from '@askee/core/text'
 import type { Command } from 'commander'
 import { consentRequiredError, EXIT_CODES } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { askYes } from '../../terminal/prompt.ts'
-import { formatLocalTime } from '../../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { isFileArgument, readSecretFile } from '../copied.ts'
 

@@ -1,6 +1,6 @@
 import type { MachineStatus } from '@askee/agent/fleet'
 import { shellQuote, systemClock } from '@askee/core'
-import { formatCount, shortNodeId } from '@askee/core/text'
+import { formatCount, formatLocalTime, shortNodeId } from '@askee/core/text'
 import { Command } from 'commander'
 import {
   escapeTerminalText,
@@ -10,7 +10,6 @@ import {
   printToStdout,
 } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { formatLocalTime } from '../../terminal/time.ts'
 import { JSON_OPTION } from '../options.ts'
 
 export function createFleetMachinesCommand(): Command {

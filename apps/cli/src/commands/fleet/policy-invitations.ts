@@ -2,7 +2,7 @@ import { fetchInvitation, readLinkManifest, toInvitationError } from '@askee/age
 import { verifyConsentManifest } from '@askee/consent'
 import { flattenLimits } from '@askee/consent/terms'
 import { errorCode, systemClock } from '@askee/core'
-import { formatCount, formatDuration } from '@askee/core/text'
+import { formatCount, formatDuration, formatLocalTime } from '@askee/core/text'
 import { DAY } from '@askee/core/units'
 import {
   buildFullLink,
@@ -13,7 +13,6 @@ import {
 } from '@askee/discovery'
 import { usageError } from '../../exit.ts'
 import { escapeTerminalText } from '../../terminal/output.ts'
-import { formatLocalTime } from '../../terminal/time.ts'
 import { type ClientOptions, createClient } from '../client.ts'
 import { isConsentId, resolveInvitation } from '../volunteer/join.ts'
 

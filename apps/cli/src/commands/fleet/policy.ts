@@ -1,5 +1,6 @@
 import type { FleetPolicy } from '@askee/agent/fleet'
 import { shellQuote } from '@askee/core'
+import { formatLocalTime } from '@askee/core/text'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { printNpxHint } from '../../terminal/hints.ts'
@@ -10,7 +11,6 @@ import {
   printResult,
   printToStdout,
 } from '../../terminal/output.ts'
-import { formatLocalTime } from '../../terminal/time.ts'
 import { collectOptionValues, createMultiaddrParser } from '../options.ts'
 import { type AuthorityOptions, createAuthoritySubcommand, toAuthorityInit } from '../trust/authority.ts'
 import { readRulesFile } from '../volunteer/rules.ts'

@@ -1,10 +1,10 @@
-import { type ControlClient, groupJobs, type QueuedJob } from '@askee/client'
+import { type ControlClient, groupJobs, type QueuedJob, selectJobs } from '@askee/client'
 import { describeWaits, formatTaskFailure, withFlags } from '@askee/jobs'
 import type { Command } from 'commander'
 import { extractAgentOptions, withNpxPrefix } from '../../terminal/hints.ts'
 import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
-import { JOBS_HELP, selectJobs } from './job-selection.ts'
+import { JOBS_HELP } from './job-selection.ts'
 import { formatLostBlocks, formatUnsentTasks, shortId } from './waiting.ts'
 
 /** @internal */

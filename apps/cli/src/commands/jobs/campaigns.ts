@@ -5,9 +5,10 @@ import {
   groupJobs,
   mergeTransfers,
   type QueuedJob,
+  selectJobs,
 } from '@askee/client'
 import { AskeeError, errorCode } from '@askee/core'
-import { formatDuration } from '@askee/core/text'
+import { formatDuration, formatLocalTime } from '@askee/core/text'
 import { HOUR, MINUTE, SECOND } from '@askee/core/units'
 import { formatLostWork, formatWhyHint, listObstacleNotices, withFlags } from '@askee/jobs'
 import { Command } from 'commander'
@@ -17,14 +18,13 @@ import { tailorTo } from '../../terminal/details.ts'
 import { extractAgentOptions, printNpxHint, withNpxPrefix } from '../../terminal/hints.ts'
 import { escapeTerminalText, printJson, printResult, printToStdout } from '../../terminal/output.ts'
 import { alignRight, formatTable } from '../../terminal/table.ts'
-import { formatLocalTime } from '../../terminal/time.ts'
 import { formatTransfer } from '../../terminal/transfers.ts'
 import { formatTaskFailure } from '../../terminal/traps.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { PRIORITY_HELP, parsePriority } from './campaign-options.ts'
 import { createWaitingCommand } from './campaigns-waiting.ts'
 import { createJobsWhyCommand } from './campaigns-why.ts'
-import { addJobFilters, JOBS_HELP, type JobFilters, matchesFilters, selectJobs } from './job-selection.ts'
+import { addJobFilters, JOBS_HELP, type JobFilters, matchesFilters } from './job-selection.ts'
 import { printCampaign } from './results.ts'
 import { createStoryCommand } from './story.ts'
 import { formatHold, formatLostBlocks, formatUnsentTasks, STALL_LABELS, shortId } from './waiting.ts'

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import type { ControlClient, RecordListingView } from '@askee/client'
+import { type SelectedJob, selectJobs } from '@askee/client'
 import { MIB } from '@askee/core/units'
-import { type SelectedJob, selectJobs } from './job-selection.ts'
 import { describeContents } from './record-listing.ts'
 
 export interface ExportOptions {

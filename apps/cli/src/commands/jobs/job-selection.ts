@@ -1,88 +1,9 @@
-import { type CampaignSummaryView, groupJobs, JOB_STATES, type QueuedJob } from '@askee/client'
-import { AskeeError, systemClock } from '@askee/core'
-import { parseDuration } from '@askee/core/text'
+import { JOB_STATES, type QueuedJob } from '@askee/client'
+import { systemClock } from '@askee/core'
+import { formatLocalTime, parseDuration } from '@askee/core/text'
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { formatLocalTime } from '../../terminal/time.ts'
-import { shortId } from './waiting.ts'
-
-/** A shorter prefix of an id is probably a typo. */
-const MIN_PREFIX_LENGTH = 4
-const MAX_LISTED = 5
 
 export const JOBS_HELP = 'their names, their ids, or prefixes of the ids'
-
-export interface SelectedJob extends QueuedJob {
-  /** The campaigns whose ids the user gave, or all of them if the user gave the job's name. */
-  readonly named: readonly CampaignSummaryView[]
-}
-
-/**
- * Resolves names and ids, so that a mistake in one is found before any job is changed. Each job is returned once.
- * @param namesakes what a name of several jobs selects: `all`, the only `running` one, or `none`, which is an error
- * @param notify makes the jobs that one script has sent with overlapping items count as one, that of its last run, and receives
- * the text that names the others. A command that changes or publishes a job omits it, because it must not guess
- * @throws AskeeError `compute/unknown-campaign`, `compute/ambiguous-campaign`
- */
-export function selectJobs(
-  campaigns: readonly CampaignSummaryView[],
-  words: readonly string[],
-  namesakes: 'all' | 'running' | 'none',
-  notify?: (text: string) => void,
-): SelectedJob[] {
-  const jobs = groupJobs(campaigns)
-  const selected = new Map<string, SelectedJob>()
-  for (const word of words) {
-    const isPrefix = ({ id }: CampaignSummaryView): boolean =>
-      word.length >= MIN_PREFIX_LENGTH && id.startsWith(word)
-    const byName = jobs.filter(({ title }) => title === word)
-    const running = namesakes === 'running' ? byName.filter((job) => job.running.length > 0) : []
-    const matching = running.length > 0 ? running : byName
-    const candidates = notify === undefined ? matching : preferLatestRun(matching, notify)
-    const found = candidates.length > 0 ? candidates : jobs.filter((job) => job.campaigns.some(isPrefix))
-    if (found.length === 0)
-      throw new AskeeError(
-        'compute/unknown-campaign',
-        `no job ${word} is known here; give a job's name, or at least ${MIN_PREFIX_LENGTH} characters of its id (list them: askee jobs)`,
-      )
-    if (found.length > 1 && namesakes !== 'all') {
-      const listed = found
-        .slice(0, MAX_LISTED)
-        .map(({ id, state, submitted }) => `${shortId(id)} (${state}, ${formatLocalTime(submitted)})`)
-      throw new AskeeError(
-        'compute/ambiguous-campaign',
-        `${found.length} jobs match ${word}. Give an id, such as ${listed.join(', ')}`,
-      )
-    }
-    for (const job of found) {
-      const named = job.campaigns.filter(
-        (one) => byName.length > 0 || isPrefix(one) || selected.get(job.id)?.named.includes(one),
-      )
-      selected.set(job.id, { ...job, named })
-    }
-  }
-  return [...selected.values()]
-}
-
-/** Reduces the jobs of one series to the one that ran last, and names the others. Unrelated jobs are all returned. */
-function preferLatestRun(
-  namesakes: readonly QueuedJob[],
-  notify: (text: string) => void,
-): readonly QueuedJob[] {
-  const seriesOf = ({ id, campaigns }: QueuedJob): string =>
-    campaigns.find(({ job }) => job?.series)?.job?.series ?? id
-  const lastRunOf = ({ campaigns }: QueuedJob): number =>
-    campaigns.reduce((last, { job }) => Math.max(last, job?.lastRun ?? 0), 0)
-  if (namesakes.length < 2 || new Set(namesakes.map(seriesOf)).size > 1) return namesakes
-  // The oldest job wins a tie, because a later one without a time has only the calls that an executor sent again.
-  const [latest, ...older] = namesakes.toSorted(
-    (a, b) => lastRunOf(b) - lastRunOf(a) || a.submitted - b.submitted,
-  ) as [QueuedJob, ...QueuedJob[]]
-  const listed = older.slice(0, MAX_LISTED).map(({ id }) => shortId(id))
-  notify(
-    `${namesakes.length} jobs of one script have this name. Using ${shortId(latest.id)}, from its last run. For an earlier run, give an id: ${listed.join(', ')}`,
-  )
-  return [latest]
-}
 
 export interface JobFilters {
   readonly state?: readonly QueuedJob['state'][]

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs'
 import type { CampaignSummaryView } from '@askee/client'
+import { selectJobs } from '@askee/client'
 import { AskeeError, orUndefined } from '@askee/core'
 import { escapeTerminalText, printNote } from '../../terminal/output.ts'
 import { type ClientOptions, createClient } from '../client.ts'
-import { selectJobs } from './job-selection.ts'
 
 /** Returns the words that are paths of records. A job comes first, if an agent answers and has one of that name. */
 export async function findRecords(

@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import type { CampaignOverviewView, ConfidenceView, ControlClient } from '@askee/client'
+import { type SelectedJob, selectJobs } from '@askee/client'
 import type { Fuel } from '@askee/core'
 import {
   collectCampaignResults,
@@ -43,7 +44,7 @@ import {
   toItemRow,
   waitForPart,
 } from './job-results.ts'
-import { JOBS_HELP, type SelectedJob, selectJobs } from './job-selection.ts'
+import { JOBS_HELP } from './job-selection.ts'
 import { assessJob } from './job-warnings.ts'
 import { OutputFolder } from './output-folder.ts'
 import { findRecords } from './record-selection.ts'

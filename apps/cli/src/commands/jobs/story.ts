@@ -1,4 +1,5 @@
 import type { CampaignSummaryView, ControlClient, StoryEventView, TaskStoryView } from '@askee/client'
+import { selectJobs } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { formatDataSize, formatDuration, shortNodeId } from '@askee/core/text'
 import { MINUTE, SECOND } from '@askee/core/units'
@@ -7,7 +8,6 @@ import type { Command } from 'commander'
 import { escapeTerminalText, printNote, printResult } from '../../terminal/output.ts'
 import { alignRight, formatTable } from '../../terminal/table.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
-import { selectJobs } from './job-selection.ts'
 
 const ROLES = {
   replica: 'assigned as a replica',

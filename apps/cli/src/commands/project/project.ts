@@ -1,12 +1,11 @@
 import type { OwnProjectView, ProjectView } from '@askee/client'
 import { toBase64 } from '@askee/core'
-import { completeWebAddress, formatCount, formatDuration } from '@askee/core/text'
+import { completeWebAddress, formatCount, formatDuration, formatLocalTime } from '@askee/core/text'
 import { type NewsItem, PROJECT_LIMITS, type Profile } from '@askee/projects/content'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { printHint } from '../../terminal/hints.ts'
 import { escapeTerminalText, printResult } from '../../terminal/output.ts'
-import { formatLocalTime } from '../../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { readFileArgument, readTextArgument } from '../files.ts'
 

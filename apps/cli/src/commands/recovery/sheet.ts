@@ -1,7 +1,6 @@
 import { type ControlClient, formatRecoverySheet, type LastingFragmentView } from '@askee/client'
-import { shortNodeId } from '@askee/core/text'
+import { formatLocalTime, shortNodeId } from '@askee/core/text'
 import { escapeTerminalText } from '../../terminal/output.ts'
-import { formatLocalTime } from '../../terminal/time.ts'
 
 /** Completes a sentence about the code. A computer that is off cannot announce that its copies expire. */
 export const CODE_VALIDITY =

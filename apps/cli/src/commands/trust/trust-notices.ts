@@ -1,4 +1,5 @@
 import type { ControlClient, ZoneNoticesView } from '@askee/client'
+import { selectJobs } from '@askee/client'
 import { shortNodeId } from '@askee/core/text'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
@@ -8,7 +9,6 @@ import { printResult } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
-import { selectJobs } from '../jobs/job-selection.ts'
 
 const MAX_PRINTED = 50
 const MAX_IN_JSON = 100_000

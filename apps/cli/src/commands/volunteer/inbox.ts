@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import type { InboxView } from '@askee/client'
 import { fileErrorReason } from '@askee/core'
+import { formatLocalTime } from '@askee/core/text'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { printHint } from '../../terminal/hints.ts'
@@ -13,7 +14,6 @@ import {
   supportsAnsi,
 } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { formatLocalTime } from '../../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 
 export function createInboxCommand(): Command {

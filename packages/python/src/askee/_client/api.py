@@ -110,29 +110,35 @@ class Submission(TypedDict):
 class JobLabels(TypedDict, total=False):
     """What a campaign records about its job."""
 
-    #: The id of the job's first campaign. Only later campaigns have it.
-    id: str
-    name: str
     #: The folder to which `askee run` writes the results.
     outputDir: str
     format: OutputFormat
     #: Nonzero exit codes that count as success.
     okExit: list[int]
-    #: The id of the first job that the script has sent with some of the same items.
-    series: str
-    #: When a run of the script last began or continued the job, in milliseconds since 1970.
-    lastRun: int
     #: The warnings about paths that tasks lacked. Absent if the client has looked up no path.
     unsentPaths: list[str]
 
 
+class FoundCampaign(TypedDict):
+    id: str
+    job: JobLabels
+    #: None for a task that the job no longer uses.
+    names: list[str | None]
+
+
+class FoundJob(TypedDict):
+    """The response to `GET /v1/runs/find`."""
+
+    #: Oldest first.
+    campaigns: list[FoundCampaign]
+    notes: list[Phrase]
+
+
 class CampaignSummary(TypedDict):
-    """An element of the response to `GET /v1/campaigns`, which lists the newest campaign first."""
+    """An element of the response to `GET /v1/campaigns`."""
 
     id: str
-    purpose: str
     state: Literal["running", "finished", "expired", "cancelled"]
-    job: NotRequired[JobLabels]
     held: NotRequired[bool]
     #: The number of all tasks, of those with a result, and of those that have ended without one.
     tasks: int

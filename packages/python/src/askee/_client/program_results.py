@@ -15,7 +15,7 @@ from typing import cast
 
 from .._agent import local_path
 from .._campaign import Campaign, Result
-from .._errors import AskeeError
+from .._errors import AskeeError, escape_controls
 from .._inputs import Input, read_common, read_file, read_input, same_name_error
 from .._shipping.files import state_of
 from .group_campaigns import GroupCampaigns
@@ -94,7 +94,9 @@ class ProgramResults(Campaign):
         placed = [([position], task) for position, task in zip(positions, tasks)]
         submitted = self._campaigns.submit([fields, placed], fields, placed)
         for text in submitted["warnings"]:
-            warnings.warn(f"{self._name}: {text}", skip_file_prefixes=(_PACKAGE_FOLDER,), stacklevel=2)
+            warnings.warn(
+                escape_controls(f"{self._name}: {text}"), skip_file_prefixes=(_PACKAGE_FOLDER,), stacklevel=2
+            )
         campaign = Campaign(submitter.agent, submitted, [self._inputs[at] for at in positions])
         campaign._resend = lambda: submitter.repeat(submitted, lambda other: self._upload(other, positions))
         self._sent.append((campaign, positions))

@@ -4,11 +4,11 @@ import json
 import logging
 import os
 import warnings
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Literal, overload
 
-from .._errors import AskeeError
+from .._errors import AskeeError, escape_controls
 from .._inputs import listed
 from .api import Problem
 from .command import run_askee
@@ -87,13 +87,13 @@ def record(
     socket = select_socket(host, data, control) if job_agent is None else job_agent.control
     options = _format({"control": socket, "output": output, "license": license, "max-input-mb": max_input_mb})
     options += [f"--author={author}" for author in listed("authors", authors)]
-    printed = _run("record", [*options, "--dry-run", "--all"] if dry_run else options, name)
+    printed = run_subcommand("record", [*options, "--dry-run", "--all"] if dry_run else options, name)
     if not dry_run:
-        _LOG.warning("The record %s publishes:\n%s", printed["path"], printed["report"])
+        _LOG.warning("The record %s publishes:\n%s", printed["path"], escape_controls(printed["report"]))
     if printed.get("hasReplaced"):
         _LOG.warning("It has replaced an earlier record at that path.")
     for warning in printed["warnings"]:
-        warnings.warn(warning, stacklevel=2)
+        warnings.warn(escape_controls(warning), stacklevel=2)
     return read_listing(printed) if dry_run else Path(printed["path"])
 
 
@@ -123,7 +123,7 @@ def verify(
     if replays_all:
         options.append("--all")
     options += [f"--inputs={os.fspath(folder)}" for folder in listed("inputs", inputs)]
-    report = _run("verify", options, os.fspath(path))
+    report: _Report = run_subcommand("verify", options, os.fspath(path))
     if report["verdict"] != "verified":
         raise AskeeError(f"record/{report['verdict']}", report["report"])
     return report
@@ -134,11 +134,14 @@ def _format(options: Mapping[str, object]) -> list[str]:
     return [f"--{name}={value}" for name, value in options.items() if value is not None]
 
 
-def _run(subcommand: str, options: Sequence[str], argument: str) -> _Report:
-    ended = run_askee([subcommand, "--json", *options, "--", argument], folder=None)
+def run_subcommand(
+    name: str, options: Sequence[str], argument: str, object_hook: Callable[[_Report], object] | None = None
+) -> Any:
+    """Returns the JSON that the subcommand prints, or raises its error."""
+    ended = run_askee([name, "--json", *options, "--", argument], folder=None)
     try:
-        report: _Report = json.loads(ended.stdout)
-    except ValueError:
+        report = json.loads(ended.stdout, object_hook=object_hook)
+    except ValueError, RecursionError:
         raise AskeeError("askee/command", ended.stderr.strip()[-2000:]) from None
     if "error" in report:
         problem: Problem = report["error"]

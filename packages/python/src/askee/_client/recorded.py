@@ -6,17 +6,15 @@ job, so nothing is unpickled and none of the record's code runs.
 """
 
 import base64
-import json
 import logging
 import os
 from dataclasses import replace
 from typing import Any, NamedTuple
 
-from .._campaign import Result, _exit_text
-from .._errors import AskeeError
-from .._program import ProgramOutput, read_output
-from .api import JobLabels, Problem, RecordedResults, RecordedTask
-from .command import run_askee
+from .._campaign import Result, decode_task
+from .._errors import AskeeError, escape_controls
+from .api import JobLabels, RecordedResults, RecordedTask
+from .record import run_subcommand
 
 
 class Record(NamedTuple):
@@ -36,7 +34,7 @@ def read_record(path: str | os.PathLike[str], job_error: AskeeError | None) -> R
     if job_error is not None and not os.path.exists(path):
         raise _explain(job_error, path)
     try:
-        printed = _run_command(os.fspath(path))
+        printed: RecordedResults = run_subcommand("results", ["--for-python"], os.fspath(path), _restore)
     except AskeeError as error:
         is_other_file = error.code == "record/absent"
         # Without the command, a job's output folder is far more likely than a record.
@@ -45,7 +43,7 @@ def read_record(path: str | os.PathLike[str], job_error: AskeeError | None) -> R
             raise _explain(job_error, path) from None
         raise
     for note in printed["record"]["notes"]:
-        logging.getLogger("askee").warning("%s", note)
+        logging.getLogger("askee").warning("%s", escape_controls(note))
     # Only the jobs of `askee run` have this label, and their tasks' names are no positions.
     common: JobLabels = {} if printed["record"]["hasPositions"] else {"outputDir": ""}
     tasks = printed["tasks"]
@@ -66,19 +64,6 @@ def _is_folder_without_header(path: str | os.PathLike[str]) -> bool:
     return os.path.isdir(path) and not os.path.exists(os.path.join(path, "record.json"))
 
 
-def _run_command(path: str) -> RecordedResults:
-    ended = run_askee(["results", "--json", "--for-python", "--", path], folder=None)
-    try:
-        printed = json.loads(ended.stdout, object_hook=_restore)
-    except ValueError, RecursionError:
-        raise AskeeError("askee/command", ended.stderr.strip()[-2000:]) from None
-    if "error" in printed:
-        problem: Problem = printed["error"]
-        raise AskeeError(problem["code"], problem["message"])
-    results: RecordedResults = printed
-    return results
-
-
 def _restore(fields: dict[str, Any]) -> object:
     """Restores NaN, the infinities and bytes, which the plain form spells as in `{"$float": "NaN"}`."""
     if fields.get("$float") in ("NaN", "Infinity", "-Infinity"):
@@ -96,14 +81,10 @@ def _to_result(task: RecordedTask) -> Result:
     """Returns what `Campaign` gives for the task. The caller sets its index and its input."""
     result = task["result"]
     if result is None:
-        return Result(0, None, error=f"no result: {task['reason']}")
-    output = bytes.fromhex(result["output"])
-    try:
-        ending = read_output(output) if task["format"] == "program" else ProgramOutput(output, exit_code=0)
-    except AskeeError as malformed:
-        return Result(0, None, error=str(malformed))
-    error = result["trap"] or _exit_text(ending)
-    return Result(0, None, ending.stdout, ending.stderr, ending.files, error, _exit_code=ending.exit_code)
+        return Result(0, None, error=escape_controls(f"no result: {task['reason']}"))
+    decoded = decode_task(bytes.fromhex(result["output"]), task["format"] == "program", result["trap"])
+    # A reviewer has none of the authors' files.
+    return replace(decoded, _missed_paths=())
 
 
 def point_to_plain_values(result: Result) -> Result:

@@ -1,7 +1,6 @@
 """
 Implements `askee.results`, which reads a job's results from the agent or from its record.
 
-It finds the job's campaigns by their *labels*, which the client has attached to each, and reads their tasks.
 A task's name says where its results belong: it states the positions of its items, such as `0-2,9`. The tasks
 of `askee run` have other names, and one result each.
 """
@@ -12,21 +11,17 @@ import os
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
+from urllib.parse import urlencode
 
 from .._agent import Agent
 from .._campaign import Campaign, Result, fetch_confidence
-from .._errors import AskeeError, escape_controls
+from .._errors import AskeeError, escape_controls, with_keywords
 from .answers import MissingClass, count_answers, has_answers, read_answers
-from .api import CampaignSummary, JobLabels
+from .api import FoundCampaign, FoundJob, JobLabels
 from .path_label import repeat_warnings
 from .positions import Positions, parse_positions
 from .recorded import point_to_plain_values, read_record
 from .remote import select_socket
-
-#: A shorter prefix of an id is probably a typo.
-_MIN_PREFIX_LENGTH = 4
-#: How many of several matching jobs an error lists.
-_MAX_LISTED = 5
 
 
 class StoredResults(list[Result]):
@@ -74,18 +69,21 @@ def results(
         return _read_record(job, None, classes)
     try:
         agent = Agent(select_socket(host, data, control))
-        campaigns = _find_job(agent.ask("GET", "/v1/campaigns"), job)
+        found: FoundJob = agent.ask("GET", f"/v1/runs/find?{urlencode({'job': os.fsencode(job)})}")
     except AskeeError as error:
         if error.code == "compute/ambiguous-campaign":
             raise
         job_error = error
     else:
-        return _read_job(agent, campaigns, classes)
+        return _read_job(agent, found, classes)
     return _read_record(job, job_error, classes)
 
 
-def _read_job(agent: Agent, campaigns: list[CampaignSummary], classes: Iterable[type]) -> StoredResults:
-    tasks = (task for summary in campaigns for task in _read_tasks(agent, summary))
+def _read_job(agent: Agent, found: FoundJob, classes: Iterable[type]) -> StoredResults:
+    for note in found["notes"]:
+        logging.getLogger("askee").warning("%s", with_keywords(note))
+    campaigns = found["campaigns"]
+    tasks = (task for campaign in campaigns for task in _read_tasks(agent, campaign))
     ordered, has_warnings = _collect(tasks, classes)
     # The results are worth having without their figures.
     with contextlib.suppress(AskeeError):
@@ -132,100 +130,14 @@ def _collect(
     return _put_in_order(by_position, by_name.values()), has_warnings
 
 
-def _find_job(campaigns: list[CampaignSummary], word: str) -> list[CampaignSummary]:
-    """Returns the campaigns of the job that a word selects, oldest first. `askee results` selects alike."""
-    jobs: dict[str, list[CampaignSummary]] = {}
-    # The agent lists the newest campaign first.
-    for campaign in reversed(campaigns):
-        job_id = _labels_of(campaign).get("id", campaign["id"])
-        jobs.setdefault(job_id, []).append(campaign)
-
-    matches = _match_jobs(jobs, word)
-    if not matches:
-        raise AskeeError(
-            "compute/unknown-campaign",
-            f"no job {word!r} is known here. Give a job's name, or at least {_MIN_PREFIX_LENGTH} characters "
-            "of its id: askee jobs",
-        )
-    if len(matches) > 1:
-        newest = reversed(matches[-_MAX_LISTED:])
-        listed = ", ".join(job_id[:12] for job_id in newest)
-        raise AskeeError(
-            "compute/ambiguous-campaign",
-            f"{len(matches)} jobs match {word!r}. Give an id. The newest comes first: {listed}",
-        )
-    return jobs[matches[0]]
-
-
-def _match_jobs(jobs: Mapping[str, list[CampaignSummary]], word: str) -> list[str]:
-    """Returns the ids of the jobs with this name, or else of those with a campaign whose id begins so."""
-    # A job goes by the name of its newest campaign.
-    named = [job_id for job_id, campaigns in jobs.items() if _name_of(campaigns[-1]) == word]
-    if named:
-        return _prefer_latest_run(jobs, named)
-    if len(word) < _MIN_PREFIX_LENGTH:
-        return []
-    return [
-        job_id
-        for job_id, campaigns in jobs.items()
-        if any(campaign["id"].startswith(word) for campaign in campaigns)
-    ]
-
-
-def _prefer_latest_run(jobs: Mapping[str, list[CampaignSummary]], namesakes: list[str]) -> list[str]:
-    """
-    Reduces the jobs of one series to the one that ran last, and names the others. Keeps unrelated jobs.
-
-    :param namesakes: the ids of the jobs that have one name, oldest first
-    """
-
-    def series_of(job_id: str) -> str:
-        return next(filter(None, (_labels_of(one).get("series") for one in jobs[job_id])), job_id)
-
-    def last_run_of(job_id: str) -> int:
-        return max(_labels_of(one).get("lastRun", 0) for one in jobs[job_id])
-
-    if len(namesakes) == 1 or len(set(map(series_of, namesakes))) > 1:
-        return namesakes
-    # The oldest job wins a tie, because a later one without a time has only calls that were sent again.
-    latest, *older = sorted(namesakes, key=last_run_of, reverse=True)
-    logging.getLogger("askee").warning(
-        "%d jobs of one script have this name. Using %s, from its last run. "
-        "For an earlier run, give an id: %s",
-        len(namesakes),
-        latest[:12],
-        ", ".join(job_id[:12] for job_id in older[:_MAX_LISTED]),
-    )
-    return [latest]
-
-
-def _labels_of(campaign: CampaignSummary) -> JobLabels:
-    return campaign.get("job", {})
-
-
-def _name_of(campaign: CampaignSummary) -> str:
-    return _labels_of(campaign).get("name", campaign["purpose"])
-
-
-def _read_tasks(agent: Agent, summary: CampaignSummary) -> Iterator[tuple[str, Result, JobLabels]]:
+def _read_tasks(agent: Agent, found: FoundCampaign) -> Iterator[tuple[str, Result, JobLabels]]:
     """Waits for a campaign, and yields the name, result and labels of each task that its job still uses."""
-    names, labels = _fetch_task_names(agent, summary), _labels_of(summary)
-    submitted = {"id": summary["id"], "kind": labels.get("format", "program")}
-    campaign = Campaign(agent, submitted, inputs=[None] * summary["tasks"], only=names)
-    tasks: dict[int, Result] = {}
-    while (task := campaign.next_update()) is not None:
-        # A task's later result corrects its earlier one.
-        tasks[task.index] = task
-    yield from ((name, tasks[index], labels) for index, name in names.items())
-
-
-def _fetch_task_names(agent: Agent, campaign: CampaignSummary) -> dict[int, str]:
-    """Returns the names by the tasks' indexes. It leaves out the tasks that the job no longer uses."""
-    names: list[str | None] | None = agent.ask("GET", f"/v1/campaigns/{campaign['id']}/names").get("names")
-    if not names:
-        # In a campaign without names, each task is named by its index.
-        return {index: str(index) for index in range(campaign["tasks"])}
-    return {index: name for index, name in enumerate(names) if name is not None}
+    names = {index: name for index, name in enumerate(found["names"]) if name is not None}
+    submitted = {"id": found["id"], "kind": found["job"].get("format", "program")}
+    campaign = Campaign(agent, submitted, inputs=found["names"], only=names)
+    # A task's later result corrects its earlier one.
+    tasks = {task.index: task for task in iter(campaign.next_update, None)}
+    yield from ((name, tasks[index], found["job"]) for index, name in names.items())
 
 
 def _find_positions(name: str, task: Result, labels: JobLabels) -> Positions | None:
