@@ -336,7 +336,7 @@ describe('a run with parameters', () => {
     const { run, inputs } = await inFolder({ '=a': '1' })
     await run('--each =a --output-dir out')
     expect(readFileSync('out/results.csv', 'utf8')).toBe(
-      "input,status,exit_code,cpu_seconds,output,error\n'=a,ok,0,1.500,'=a.out,\n",
+      "input,status,exit_code,cpu_seconds,output,error,answer\n'=a,ok,0,1.500,'=a.out,,1\n",
     )
     const sendsTable = async (line: string): Promise<boolean[]> => {
       await run(line)

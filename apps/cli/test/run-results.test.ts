@@ -40,7 +40,10 @@ it('WSM-12 askee results mentions the paths that tasks missed and the date, with
   const record = new RunRecord(at('out'))
   const campaign = { id: record.entries.get('a')?.campaign } as JobPart['campaign']
   const part: JobPart = { campaign, format: 'program', names: new Map([[0, 'a']]), isNamed: true }
-  for (const ended of [await waitForPart(client, part), await readFetchedPart(client, part, record)])
+  for (const ended of [
+    await waitForPart(client, part),
+    await readFetchedPart(client, part, record, at('out')),
+  ])
     expect(assessJob([ended], []).notes).toEqual([
       expect.stringMatching(/^tasks looked in vain for da[ -~]+ta\. /),
       expect.stringContaining('1 task read the simulated date'),

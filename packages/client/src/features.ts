@@ -1,4 +1,4 @@
-/** The agent lists these names in its status. A client of 0.7.0 uses only the features that it finds there. */
+/** The agent lists these names in its status. A client uses only the features that it finds there. */
 export const AGENT_FEATURES = [
   'ceilings',
   'referee',
@@ -22,4 +22,5 @@ export const AGENT_FEATURES = [
   'record-listing',
   'alarms',
   'expiries',
+  'task-rows',
 ] as const

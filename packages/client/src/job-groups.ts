@@ -19,7 +19,6 @@ export interface QueuedJob {
   readonly campaigns: readonly CampaignSummaryView[]
   readonly running: readonly CampaignSummaryView[]
   readonly labels: JobLabelsView
-  /** The job's name, or else its purpose. */
   readonly title: string
   /** `failed`: it ran to its end, and some task failed. `undecided`: it ended without any result. `unsent`: only a part was sent. */
   readonly state: (typeof JOB_STATES)[number]
@@ -54,6 +53,11 @@ export function findJobOfCampaign(
   return groupJobs(campaigns).find((job) => job.campaigns.some((campaign) => campaign.id === id))
 }
 
+/** What every entrance calls a job, given its last campaign. */
+export function titleOf({ job, purpose }: Pick<CampaignSummaryView, 'job' | 'purpose'>): string {
+  return job?.name ?? job?.program ?? purpose
+}
+
 function toJob(id: string, campaigns: readonly CampaignSummaryView[]): QueuedJob {
   const last = campaigns[campaigns.length - 1] as CampaignSummaryView
   const running = campaigns.filter(({ state }) => state === 'running')
@@ -76,7 +80,7 @@ function toJob(id: string, campaigns: readonly CampaignSummaryView[]): QueuedJob
     campaigns,
     running,
     labels: last.job ?? {},
-    title: last.job?.name ?? last.purpose,
+    title: titleOf(last),
     state,
     cancelled: decisive.cancelled,
     priority: (running[0] ?? last).priority ?? 0,

@@ -140,6 +140,8 @@ export interface JobContext {
   readonly emit: Emit
   /** The folder at which relative paths start. A task sees the files below it at their relative paths. */
   readonly root: string
+  /** The folder at which the paths of inputs start in the table. Default: `root`. */
+  readonly inputRoot?: string
   /** Whether the job may read this process's standard input, and let a download write to its standard error. */
   readonly usesStdio: boolean
   /** Whether the caller takes created files from the `result` events, so that they need no temporary folder. */

@@ -4,6 +4,7 @@
  */
 export { adviseAdaptive } from './campaign/adaptive-advice.ts'
 export {
+  adviseOnFailure,
   explainTraps,
   type FailureAdviceContext,
   formatLostWork,
@@ -85,16 +86,24 @@ export {
 } from './python/runtime.ts'
 export { loadJobConfidence, mergeJobConfidence } from './results/confidence.ts'
 export {
+  adviseOnFailedTasks,
+  MAX_EXAMINED_FAILURES,
+  readAdviceContext,
+  STDERR_TAIL_BYTES,
+} from './results/failure-advice.ts'
+export {
   fetchJobResults,
   type JobPart,
   loadJobPart,
   loadTaskNames,
+  nameTasks,
   type ResultPart,
   type ResultSource,
   withOutcome,
 } from './results/fetch.ts'
-export { describeFailure, ignoreAcceptedExitCode } from './results/outputs.ts'
+export { describeFailure, ignoreAcceptedExitCode, readStoredErrorTail } from './results/outputs.ts'
 export { RunRecord } from './results/record.ts'
+export { arrangeTasks } from './results/rows.ts'
 export { writeTable } from './results/table.ts'
 export { SYSTEM_COMPONENTS, withExecutor } from './run/executor.ts'
 export { runJobLocally, runJobOnMesh } from './run/job.ts'

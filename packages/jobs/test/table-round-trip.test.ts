@@ -21,11 +21,12 @@ const tables = fc
 
 function write(names: readonly string[], rows: readonly (readonly string[])[]): Buffer {
   const tasks = rows.map((cells) => ({
-    job: { input: { path: null }, cells: cells.map((text) => ({ text })) },
+    input: null,
+    cells,
     name: 'a',
     entry: { failure: null },
   }))
-  return formatResultsTable(names, tasks, undefined, '.')
+  return formatResultsTable(names, tasks, undefined)
 }
 
 /** Returns the first `width` cells of the header and of each row. */

@@ -31,6 +31,7 @@ import type {
   RequesterHistory,
   TaskNames,
   TaskOverview,
+  TaskRows,
   VolunteerActivity,
   VolunteerLoad,
 } from './api.ts'
@@ -234,6 +235,10 @@ class JournalingRequester implements Requester {
     const copy = await copyCampaign(this.#started(), this.find(id), job)
     await this.#resume(copy)
     return copy.id
+  }
+
+  taskRows(id: CampaignId): TaskRows | undefined {
+    return this.#started().journal.catalog.taskRows(this.find(id))
   }
 
   taskNames(id: CampaignId): TaskNames | undefined {

@@ -38,42 +38,55 @@ export async function ensureCachedFolder(
   signal?: AbortSignal,
 ): Promise<string> {
   const folder = join(toolchainCachePath(), name)
-  for (let polls = 0; !existsSync(folder); polls++) {
-    const lock = await tryLock(name)
-    if (lock === undefined) {
-      if (polls % NOTE_PERIOD_POLLS === FIRST_NOTE_POLLS)
-        note(`Waiting for another build, which prepares ${folder}`)
-      await systemTimers.sleep(LOCK_POLL_MS, signal)
-      continue
-    }
-    const scratch = folder + scratchSuffix()
-    try {
-      if (existsSync(folder)) break
-      // Only a lock of this machine shows that a folder was abandoned.
-      if (lock.isHeld)
-        await removeScratchFolders((other) => other.startsWith(`${name}.partial-${hostname()}-`))
-      await mkdir(scratch, { recursive: true })
-      // The content's size is unknown, so it is removed again if it has taken the disk's reserve.
-      assertDiskSpace(toolchainCachePath(), 0)
-      await fill(scratch)
-      assertDiskSpace(toolchainCachePath(), 0)
-      await syncFiles([scratch])
-      await renameWithRetry(scratch, folder)
-    } catch (error) {
-      // Another machine that shares the cache, but not its locks, may have finished first.
-      if (!existsSync(folder)) throw error
-    } finally {
-      await rm(scratch, { recursive: true, force: true }).finally(lock.release)
-    }
+  if (existsSync(folder)) return folder
+  using lock = await acquireLock(
+    name,
+    () => note(`Waiting for another build, which prepares ${folder}`),
+    signal,
+  )
+  const scratch = folder + scratchSuffix()
+  try {
+    if (existsSync(folder)) return folder
+    // Only a lock of this machine shows that a folder was abandoned.
+    if (lock.isHeld) await removeScratchFolders((other) => other.startsWith(`${name}.partial-${hostname()}-`))
+    await mkdir(scratch, { recursive: true })
+    // The content's size is unknown, so it is removed again if it has taken the disk's reserve.
+    assertDiskSpace(toolchainCachePath(), 0)
+    await fill(scratch)
+    assertDiskSpace(toolchainCachePath(), 0)
+    await syncFiles([scratch])
+    await renameWithRetry(scratch, folder)
+  } catch (error) {
+    // Another machine that shares the cache, but not its locks, may have finished first.
+    if (!existsSync(folder)) throw error
+  } finally {
+    await rm(scratch, { recursive: true, force: true })
   }
   return folder
+}
+
+/** `isHeld` is false if the file system has no locks. */
+type Lock = Disposable & { readonly isHeld: boolean }
+
+/** Waits for the lock with this name. @param onWaiting called now and then meanwhile */
+export async function acquireLock(
+  name: string,
+  onWaiting: () => unknown,
+  signal?: AbortSignal,
+): Promise<Lock> {
+  for (let polls = 0; ; polls++) {
+    const lock = await tryLock(name)
+    if (lock !== undefined) return lock
+    if (polls % NOTE_PERIOD_POLLS === FIRST_NOTE_POLLS) onWaiting()
+    await systemTimers.sleep(LOCK_POLL_MS, signal)
+  }
 }
 
 /**
  * Takes a file lock, which the system releases when the process or thread ends. Node offers such locks only through SQLite.
  * Returns undefined if the lock is taken.
  */
-async function tryLock(name: string): Promise<{ isHeld: boolean; release(): void } | undefined> {
+async function tryLock(name: string): Promise<Lock | undefined> {
   const { DatabaseSync } = await import('node:sqlite')
   const locks = join(toolchainCachePath(), 'locks')
   await mkdir(locks, { recursive: true })
@@ -84,7 +97,7 @@ async function tryLock(name: string): Promise<{ isHeld: boolean; release(): void
     // Any other error means that the file system has no locks. They only save work.
     if ((error as { errcode?: number }).errcode === SQLITE_BUSY) return void database.close()
   }
-  return { isHeld: database.isTransaction, release: () => database.close() }
+  return { isHeld: database.isTransaction, [Symbol.dispose]: () => database.close() }
 }
 
 /** Removes the partial output of a terminated worker thread. Its locks have ended with it. */

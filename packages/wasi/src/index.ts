@@ -13,6 +13,7 @@ export {
   type OutputSource,
   type ProgramOutputIndex,
   sliceOutput,
+  tryIndexProgramOutput,
 } from './output-index.ts'
 export { type PreparedTask, type PrepareOptions, prepareTask, resizePythonTask } from './prepare.ts'
 export { extractReport, type TaskReport } from './report.ts'

@@ -1,3 +1,4 @@
+import { errorCode } from '@askee/core'
 import { badOutput, EXIT, FILE, fileOf, HEAD_BYTES, STDERR, STDOUT } from './output.ts'
 import { extractReport, type TaskReport } from './report.ts'
 
@@ -138,5 +139,15 @@ async function* readStream(
     yield Buffer.concat(own.map(({ head }) => head))
     // Only a window's last record can reach beyond it.
     yield* sliceOutput(source, last.start + last.head.byteLength, Math.min(last.end, to)).read()
+  }
+}
+
+/** Returns undefined if the output is not that of a WASI program. */
+export async function tryIndexProgramOutput(source: OutputSource): Promise<ProgramOutputIndex | undefined> {
+  try {
+    return await indexProgramOutput(source)
+  } catch (error) {
+    if (errorCode(error) === 'wasi/output') return undefined
+    throw error
   }
 }

@@ -13,11 +13,12 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 function format(names: readonly string[], rows: readonly (readonly string[])[]): Buffer {
   const tasks = rows.map((cells) => ({
-    job: { input: { path: null }, cells: cells.map((text) => ({ text })) },
+    input: null,
+    cells,
     name: 'a',
     entry: { failure: null },
   }))
-  return formatResultsTable(names, tasks, undefined, '.')
+  return formatResultsTable(names, tasks, undefined)
 }
 
 /** Evaluates a Python expression for each file, whose DataFrame is `table`. A refusal gives its message. */

@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { extract } from '@electron-internal/extract-zip'
 import type { Browser, Download, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import {
@@ -129,11 +130,9 @@ describe.skipIf(!isChromiumInstalled)(
       expect(await findAccessibilityViolations(page)).toEqual([])
       await saveScreenshot(page, 'campaign')
       const { path } = await savedBy(page, 'button:text-is("Save 2 results")')
-      const lines = readFileSync(path, 'utf8').trimEnd().split('\n')
-      expect(lines.map((line) => JSON.parse(line))).toEqual([
-        { task: 0, text: INPUTS[0]?.toString() },
-        { task: 1, base64: INPUTS[1]?.toString('base64') },
-      ])
+      const dir = join(mesh.directory, 'saved')
+      await extract(path, { dir })
+      expect(['0.out', '1.out'].map((name) => readFileSync(join(dir, name)))).toEqual(INPUTS)
 
       const other = await openDashboardPage(volunteer, browser, 'impact')
       await other.waitForSelector('text=Your computer has finished 2 tasks for others.')
@@ -152,9 +151,12 @@ describe.skipIf(!isChromiumInstalled)(
         tasks: indexes.map((index) => ({ index })),
       })
       const failures = [
-        group('time', 'fault/wall-time', [1, 2], { cpuTimeMs: 7_200_000 }),
+        group('time', 'fault/wall-time', [1, 2], {
+          cpuTimeMs: 7_200_000,
+          advice: ['to allow more: --time 4h.'],
+        }),
         group('volunteer-memory', 'fault/memory', [3], { isFinal: false }),
-        group('time', 'out-of-fuel', [4]),
+        group('time', 'out-of-fuel', [4], { advice: ['Allow more work with --fuel.'] }),
       ]
       const campaigns = [{ ...work.campaigns[0], state: 'running', stalled: 'volunteers-paused' }]
       const page = await openDashboardPage(requester, browser, 'campaigns')
@@ -166,12 +168,12 @@ describe.skipIf(!isChromiumInstalled)(
       await page.evaluate(`location.hash = 'campaign/${id}'`)
       await page.waitForSelector('text=Failed tasks')
       expect(await page.locator('.failures li').allTextContents()).toEqual([
-        expect.stringMatching(/^Out of time.*--time 4h.*Tasks 2, 3\./),
-        expect.stringMatching(/^Volunteers allow too little memory.*Task 4\. Waiting for another attempt/),
-        expect.stringMatching(/^Out of time.*--fuel.*Task 5\./),
+        expect.stringMatching(/^Out of time.*--time 4h.*Tasks 1, 2\./),
+        expect.stringMatching(/^Volunteers allow too little memory.*Task 3\. Waiting for another attempt/),
+        expect.stringMatching(/^Out of time.*--fuel.*Task 4\./),
       ])
       expect(await page.textContent('main')).toContain('Your volunteers are paused')
-      expect(await page.textContent('.task-list li:has-text("Task 1")')).toContain(
+      expect(await page.textContent('.task-list li:has(button:text-is("0"))')).toContain(
         'a wrong result was corrected',
       )
       expect(await findAccessibilityViolations(page)).toEqual([])

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { extract } from '@electron-internal/extract-zip'
@@ -327,6 +327,47 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     await page.click('button:text-is("End the job")')
     await page.waitForSelector('button:text-is("Run the remaining tasks")')
     expect(await page.getByRole('button', { name: /^(Retry|Replace)/ }).count()).toBe(0)
+  })
+
+  it('CMP-26 refuses a second file with the name of a chosen one, but takes an edited file again', async () => {
+    const page = await openDashboardPage(requester, browser, 'new-job', {})
+    await choose(page, 'Add files: Inputs', write('may/data.txt', 'May'))
+    await choose(page, 'Add files: Inputs', write('july/data.txt', 'Jul'))
+    await page.waitForSelector('[role=alert]:has-text("data.txt was not added")')
+    await saveScreenshot(page, 'new-job-same-name')
+    const edited = write('may/data.txt', 'May again')
+    utimesSync(edited, 1, 1)
+    await choose(page, 'Add files: Inputs', edited)
+    await page.waitForSelector('text=1 file, 9 B')
+    expect(await page.locator('[role=alert]:has-text("was not added")').count()).toBe(0)
+  })
+
+  it('CMP-26 saves every confirmed result of a job that was ended while results arrived', async () => {
+    const { client } = requester
+    const id = await draftOf(
+      Object.fromEntries(Array.from({ length: 60 }, (_, i) => [`${i}`, i < 59 ? `${i}` : '*'])),
+    )
+    await client.startJob(id, { ...SETTINGS, args: [...SETTINGS.args] })
+    await expect
+      .poll(async () => (await client.jobTasks(id, { limit: 0 })).counts.accepted)
+      .toBeGreaterThan(0)
+    await client.stopJob(id)
+    // However few the job's own thread has written.
+    const results = join(mesh.directory, 'requester', 'window-jobs', id, 'results')
+    for (const name of readdirSync(results)) if (name.endsWith('.out')) rmSync(join(results, name))
+    const { accepted } = (await client.jobTasks(id, { limit: 0 })).counts
+    const page = await openDashboardPage(requester, browser, `job/${id}`)
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('button', { name: new RegExp(`^Save ${accepted} results?$`) }).click(),
+    ])
+    const dir = join(mesh.directory, 'ended')
+    await extract(await download.path(), { dir })
+    expect(readdirSync(dir)).toHaveLength(accepted + 1)
+    expect(readFileSync(join(dir, 'results.csv'), 'utf8').match(/,ok,/g)).toHaveLength(accepted)
+
+    await client.deleteJob(id)
+    await page.waitForSelector('h1:has-text("This job has been deleted.")')
   })
 
   it('DSH-1 resumes a job after a restart, and shows its progress to the researcher and the volunteer', async () => {

@@ -17,6 +17,7 @@ export function toCampaignOverviewView(
   report: Omit<CampaignOverview, 'tasks'> & Pick<CampaignOverviewView, 'transfers'>,
 ): Omit<CampaignOverviewView, 'tasks'> {
   const entry = queueEntrySchema.parse(report)
+  const { fuel, memoryBytes, outputBytes, wallTime } = report.resources
   return {
     id: report.id,
     purpose: report.purpose,
@@ -28,6 +29,7 @@ export function toCampaignOverviewView(
     f: report.f,
     engines: report.engines,
     assurance: report.assurance,
+    resources: { fuel: String(fuel), memoryBytes, outputBytes, wallTimeMs: wallTime },
     ...(report.confidence && {
       confidence: qualifyConfidence(
         addConfidenceSummary({ ...report.confidence, corrected: [...report.confidence.corrected] }),

@@ -21,8 +21,9 @@ export interface TaskListProps {
   onReplace?: ((task: JobTaskView, file: File) => void) | undefined
 }
 
+/** A task that was sent without a name has its number, as in the commands. */
 export function taskName({ name, index }: Pick<JobTaskView, 'name' | 'index'>): string {
-  return name ?? messages.campaigns.task(index + 1)
+  return name ?? String(index)
 }
 
 function nameState(state: JobTaskView['state']): string {

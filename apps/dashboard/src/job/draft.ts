@@ -7,14 +7,50 @@ export type FileSelectionsByRole = Readonly<Record<JobFileRole, FileSelection>>
 
 const ROLES = ['program', 'shared', 'inputs'] as const
 const PARALLEL_UPLOADS = 4
+const COMPARED_BYTES = 4 * 1024 * 1024
 const { compare } = new Intl.Collator('en', { numeric: true })
 
-/** Adds files to a selection. Hidden files and folders are left out, as `askee run --input-dir` does. */
-export function addFilesToSelection(selection: FileSelection, files: readonly File[]): FileSelection {
-  const added = files
-    .map((file) => [file.webkitRelativePath || file.name, file] as const)
-    .filter(([path]) => !/(?:^|\/)\./.test(path))
-  return new Map([...new Map([...selection, ...added])].sort(([a], [b]) => compare(a, b)))
+/**
+ * Adds files to a selection. Hidden files and folders are left out, as `askee run --input-dir` does.
+ * @returns also the paths that were refused, because the selection has another file under them
+ */
+export async function addFilesToSelection(
+  before: FileSelection,
+  files: readonly File[],
+): Promise<{ selection: FileSelection; refused: string[] }> {
+  const all = new Map(before)
+  const refused: string[] = []
+  for (const file of files) {
+    const path = file.webkitRelativePath || file.name
+    if (/(?:^|\/)\./.test(path)) continue
+    const earlier = all.get(path)
+    if (earlier === undefined || (await mayReplace(earlier, file))) all.set(path, file)
+    else refused.push(path)
+  }
+  return { selection: new Map([...all].sort(([a], [b]) => compare(a, b))), refused }
+}
+
+/** A browser hides a file's folder. The same file was chosen again if the earlier one has changed on disk, or if both are equal. */
+async function mayReplace(earlier: File, file: File): Promise<boolean> {
+  if (!(await isUnchanged(earlier))) return true
+  if (earlier.size !== file.size) return false
+  for (let at = 0; at < file.size; at += COMPARED_BYTES) {
+    const read = async (one: File) => new Uint8Array(await one.slice(at, at + COMPARED_BYTES).arrayBuffer())
+    const [a, b] = [await read(earlier), await read(file)]
+    if (a.some((byte, i) => byte !== b[i])) return false
+  }
+  return true
+}
+
+/** A browser refuses to read a file that was modified after the user chose it. */
+function isUnchanged(file: File): Promise<boolean> {
+  return file
+    .slice(0, 1)
+    .arrayBuffer()
+    .then(
+      () => true,
+      () => false,
+    )
 }
 
 /** A job that the user is still setting up. Its files are uploaded, because a browser cannot give the agent their paths. */
@@ -65,14 +101,8 @@ export class JobDraft {
   }
 }
 
-/** Throws `job/changed` if a file was modified after the user chose it, which makes the browser refuse to read it. */
 async function assertUnchanged([path, file]: readonly [string, File]): Promise<void> {
-  await file
-    .slice(0, 1)
-    .arrayBuffer()
-    .catch((cause: unknown) => {
-      throw new AskeeError('job/changed', path, {}, { cause })
-    })
+  if (!(await isUnchanged(file))) throw new AskeeError('job/changed', path)
 }
 
 /**

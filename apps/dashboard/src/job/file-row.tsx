@@ -1,6 +1,6 @@
 import type { JobFileRole } from '@askee/client'
 import type { JSX } from 'preact'
-import { useRef } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import { Button } from '../components/controls.tsx'
 import { bytes, messages } from '../i18n/index.ts'
 import { addFilesToSelection, type FileSelection } from './draft.ts'
@@ -18,18 +18,22 @@ export function FilePickerRow(props: {
   const text = messages.jobs
   const { title, hint } = text.roles[role]
   const isProgram = role === 'program'
-  const add = (files: File[]): void => onChange(addFilesToSelection(isProgram ? new Map() : selection, files))
+  const [refused, setRefused] = useState<readonly string[]>([])
+  const add = async (files: File[]): Promise<void> => {
+    const next = await addFilesToSelection(isProgram ? new Map() : selection, files)
+    setRefused(next.refused)
+    onChange(next.selection)
+  }
   const size = bytes([...selection.values()].reduce((sum, file) => sum + file.size, 0))
-  const names =
-    [...selection.keys()].slice(0, MAX_LISTED).join(', ') + (selection.size > MAX_LISTED ? ', …' : '')
   return (
     <li>
       <span class="name">{title}</span>
       <span class="chosen" aria-live="polite">
-        {selection.size > 0 && <span>{names}</span>}
+        {selection.size > 0 && <span>{listNames([...selection.keys()])}</span>}
         <span class="quiet">
           {selection.size === 0 ? hint : isProgram ? size : text.files({ files: selection.size, size })}
         </span>
+        {refused.length > 0 && <b role="alert">{text.sameName(listNames(refused))}</b>}
       </span>
       <span class="choose">
         {selection.size > 0 && !isProgram && (
@@ -37,7 +41,10 @@ export function FilePickerRow(props: {
             class="link"
             text={text.remove}
             label={`${text.remove}: ${title}`}
-            onClick={() => onChange(new Map())}
+            onClick={() => {
+              setRefused([])
+              onChange(new Map())
+            }}
           />
         )}
         <Picker kind={isProgram ? 'file' : 'files'} title={title} onPick={add} />
@@ -45,6 +52,10 @@ export function FilePickerRow(props: {
       </span>
     </li>
   )
+}
+
+function listNames(paths: readonly string[]): string {
+  return paths.slice(0, MAX_LISTED).join(', ') + (paths.length > MAX_LISTED ? ', …' : '')
 }
 
 function Picker(props: {

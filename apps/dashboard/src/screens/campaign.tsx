@@ -1,22 +1,22 @@
-import type { CampaignView, ControlClient } from '@askee/client'
-import { fromBase64, fromUtf8 } from '@askee/core'
+import { type ControlClient, titleOf } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { usePolledQuery } from '../agent/polling.ts'
+import { MissingJob } from '../campaign/missing.tsx'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
 import { RecordButton, RecordNote } from '../campaign/record-button.tsx'
-import { saveStream } from '../campaign/save-stream.ts'
+import { SaveButtons } from '../campaign/saving.tsx'
 import { withWaits } from '../campaign/waits.tsx'
-import { FIRST_TASKS, isRunning } from '../campaign/work.ts'
+import { FIRST_TASKS } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Loading, saveFile } from '../components/basics.tsx'
+import { ErrorAlert } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
 import { navigateTo } from '../routes.ts'
 
 const REASON = 'ended in the window'
 
-/** Shows a job that the command line or another client started. */
+/** Shows a job that the command line or another client started. Even one that has ended can be extended or deleted there. */
 export function CampaignScreen({ id }: { id: string }): JSX.Element {
   const [query, setQuery] = useState(FIRST_TASKS)
   const {
@@ -26,23 +26,12 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
   } = usePolledQuery(
     (agent) => withWaits(agent, () => agent.campaignTasks(id, query)),
     JSON.stringify([id, query]),
-    isRunning,
   )
   const act = useActionRunner()
-  const campaign = work?.campaigns[0]
-  if (work === undefined || campaign === undefined) return <Loading error={error} />
-  const text = messages.campaigns
-  const name = campaign.job?.name ?? campaign.purpose
+  const campaign = work?.campaigns[work.campaigns.length - 1]
+  if (work === undefined || campaign === undefined) return <MissingJob error={error} />
+  const name = titleOf(campaign)
   const running = work.campaigns.filter(({ state }) => state === 'running')
-  const results = work.counts.accepted
-  const save = async (agent: ControlClient): Promise<void> => {
-    const file = `askee-${campaign.id.slice(0, 8)}`
-    // A stored job may lack its format. The archive is right for both.
-    const isPlain =
-      work.campaigns.length === 1 && (campaign.job === undefined || campaign.job.format === 'task')
-    if (isPlain) saveFile(`${file}.jsonl`, linesOf(await agent.campaign(id)), 'application/jsonl')
-    else await saveStream(`${file}.zip`, await agent.resultsArchive(id))
-  }
   const end = (agent: ControlClient) =>
     Promise.all(running.map((one) => agent.cancelled(one.id, REASON))).finally(reload)
   const remove = async (agent: ControlClient): Promise<void> => {
@@ -54,14 +43,13 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
     <>
       <ProgressHeadline name={name} work={work} />
       <div class="acts">
-        {work.counts.outputs > 0 && (
-          <ActionButton
-            text={results > 0 ? text.save(results) : messages.jobs.saveErrors}
-            class="button"
-            actions={act}
-            act={save}
-          />
-        )}
+        <SaveButtons
+          name={name}
+          counts={work.counts}
+          archive={(agent) => agent.resultsArchive(id)}
+          table={(agent) => agent.resultsTable(id)}
+          actions={act}
+        />
         <RecordButton work={work} />
         <QueueControls work={work} actions={act} reload={reload} />
         {running.length > 0 ? (
@@ -75,25 +63,4 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
       <ProgressDetails work={work} query={query} onQuery={setQuery} />
     </>
   )
-}
-
-/**
- * Formats each task's result as one line of JSON. The output is in the field `text`, or in `base64` if it is binary.
- * The line of a task that trapped also has the field `trap`.
- */
-function linesOf(campaign: Pick<CampaignView, 'tasks'>): string {
-  return campaign.tasks
-    .flatMap(({ index, result }) =>
-      result === null ? [] : [{ task: index, ...contentOf(result.output), trap: result.trap ?? undefined }],
-    )
-    .map((line) => `${JSON.stringify(line)}\n`)
-    .join('')
-}
-
-function contentOf(output: string): { text: string } | { base64: string } {
-  try {
-    return { text: fromUtf8(fromBase64(output)) }
-  } catch {
-    return { base64: output }
-  }
 }

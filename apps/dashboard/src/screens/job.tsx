@@ -11,14 +11,15 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
+import { MissingJob } from '../campaign/missing.tsx'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
 import { RecordButton, RecordNote } from '../campaign/record-button.tsx'
-import { saveStream } from '../campaign/save-stream.ts'
+import { SaveButtons } from '../campaign/saving.tsx'
 import { withWaits } from '../campaign/waits.tsx'
-import { FIRST_TASKS, isRunning as hasRunningCampaign } from '../campaign/work.ts'
+import { FIRST_TASKS } from '../campaign/work.ts'
 import { ActionButton, ActionForm, type ActionRunner, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, Loading, ProgramOutput } from '../components/basics.tsx'
+import { ErrorAlert, Headline, ProgramOutput } from '../components/basics.tsx'
 import { Choice, TextField } from '../components/controls.tsx'
 import { messages } from '../i18n/index.ts'
 import { jobHints } from '../i18n/job-hints.ts'
@@ -34,22 +35,17 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
       work: await withWaits(agent, () => agent.jobTasks(id, query)),
     }),
     JSON.stringify([id, query]),
-    ({ job, work }) => job.state === 'running' || hasRunningCampaign(work),
   )
   const act = useActionRunner()
-  if (value === undefined) return <Loading error={error} />
+  if (value === undefined) return <MissingJob error={error} />
   const { job, work } = value
   const { settings } = job
   const text = messages.jobs
   const name = job.name ?? job.program ?? ''
-  const file = `${job.name ?? name.replace(/\.\w+$/, '')}-results`
   const isSent = job.campaigns.length > 0
   const isRunning = job.state === 'running'
   const { accepted, failed } = work.counts
-  const saveText =
-    job.collected > job.failed ? messages.campaigns.save(job.collected - job.failed) : text.saveErrors
-  // The command ended although its campaigns have more to collect, as it does on a full disk.
-  const isInterrupted = !isRunning && (job.collected < accepted || job.isAborted === true)
+  const isInterrupted = !isRunning && job.isAborted === true
   // A retry repeats the job's command, which would also send all tasks of a job that the user has ended.
   const mayRetry = isRunning || accepted + failed === job.tasks
   const lacksFileName =
@@ -58,8 +54,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
     work.failures.some(({ cause }) => cause === 'exit') &&
     settings !== null &&
     !namesInputFile(settings.args)
-  const save = async (agent: ControlClient) => saveStream(`${file}.zip`, await agent.jobResults(id))
-  const saveTable = async (agent: ControlClient) => saveStream(`${file}.csv`, await agent.jobTable(id))
+  const namesOption = work.failures.some(({ advice }) => advice.some((line) => / --[a-z]/.test(line)))
   const replace = (task: JobTaskView, input: File): void =>
     void act.run((agent) => agent.replaceJobInput(id, task.name ?? '', input).finally(reload))
   const remove = async (): Promise<void> => {
@@ -75,8 +70,13 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
         <Headline say={isRunning ? text.preparing : text.notStarted} />
       )}
       <div class="acts">
-        {job.collected > 0 && <ActionButton text={saveText} class="button" actions={act} act={save} />}
-        {accepted + failed > 0 && <ActionButton text={text.table} actions={act} act={saveTable} />}
+        <SaveButtons
+          name={name}
+          counts={{ accepted: job.collected - job.failed, failed, outputs: job.collected }}
+          archive={(agent) => agent.jobResults(id)}
+          table={(agent) => agent.jobTable(id)}
+          actions={act}
+        />
         {mayRetry && failed > 0 && (
           <ActionButton
             text={text.retry(failed)}
@@ -107,6 +107,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
       <RecordNote work={work} />
       <ErrorAlert error={act.error} />
       {lacksFileName && <p class="part">{jobHints.noFileName}</p>}
+      {namesOption && <p class="quiet small">{text.needsCommand}</p>}
       {(isInterrupted || !isSent) && job.log !== '' && (
         <div role="alert">
           <ProgramOutput title={text.log} text={omitDetails(job.log)} />

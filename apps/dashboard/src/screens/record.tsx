@@ -1,4 +1,4 @@
-import type { ControlClient, JobTasksView } from '@askee/client'
+import { type ControlClient, type JobTasksView, titleOf } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { usePolledQuery } from '../agent/polling.ts'
@@ -38,7 +38,7 @@ function Review({ id, work }: { id: string; work: JobTasksView }): JSX.Element {
   if (error !== undefined) return <Loading error={error} />
   if (listing === undefined) return <p role="status">{text.listing}</p>
   const [campaign] = work.campaigns
-  const name = messages.quoted(campaign?.job?.name ?? campaign?.job?.program ?? campaign?.purpose ?? '')
+  const name = messages.quoted(campaign ? titleOf(campaign) : '')
   return (
     <>
       <Headline say={text.say({ name, size: bytes(listing.bytes) })} because={text.because} />

@@ -16,6 +16,7 @@ import {
   jobLabelsSchema,
   queueEntrySchema,
   taskNamesSchema,
+  taskRowsSchema,
   volunteerCountsSchema,
 } from './queue.ts'
 
@@ -108,6 +109,7 @@ export const campaignSubmissionSchema = z.strictObject({
   calls: z
     .strictObject({ run: z.string(), keys: z.array(z.string()), description: z.string() })
     .exactOptional(),
+  taskRows: taskRowsSchema.exactOptional(),
   /** Makes the request safe to repeat: all requests with one key return the first one's campaign, whatever their other fields. */
   idempotencyKey: z.string().min(1).max(255).exactOptional(),
 })
@@ -223,6 +225,8 @@ export const campaignSchema = z.object({
   f: z.number().int(),
   engines: enginePolicy.default('any'),
   assurance: z.enum([...assurance.options, 'checked']).default('strict'),
+  /** The limits of each task. */
+  resources: taskResourcesSchema.optional(),
   /** How thoroughly the results were verified. Omitted if the campaign has no referee. */
   confidence: confidenceSchema.optional(),
   submitted: z.number(),
@@ -436,11 +440,16 @@ export const campaignRoutes = {
     maxBodyBytes: MAX_BLOCK_BYTES,
   }),
   taskNames: get('/v1/campaigns/:id/names', {
-    summary: "The names of a campaign's tasks, if it has any",
-    response: z.object({ names: taskNamesSchema.optional() }),
+    summary: "The names of a campaign's tasks and their rows in the table, if it has any",
+    response: z.object({ names: taskNamesSchema.optional(), rows: taskRowsSchema.optional() }),
   }),
   resultsArchive: get('/v1/campaigns/:id/archive', {
     summary: "A ZIP archive of the results of a campaign's whole job",
+    response: 'bytes',
+    client: (send) => async (id: string) => (await send({ params: { id } })).parts(),
+  }),
+  resultsTable: get('/v1/campaigns/:id/table', {
+    summary: "The `results.csv` of a campaign's whole job",
     response: 'bytes',
     client: (send) => async (id: string) => (await send({ params: { id } })).parts(),
   }),

@@ -48,6 +48,8 @@ const failureGroupSchema = z.object({
   /** False if they may yet succeed. */
   isFinal: z.boolean(),
   count: z.int(),
+  /** What may help, in the words of `askee run`. */
+  advice: z.array(z.string()).default([]),
   /** The first few, some with the end of their error output. */
   tasks: z.array(jobTaskSchema.pick({ index: true, name: true }).extend({ stderr: z.string().optional() })),
 })

@@ -43,6 +43,15 @@ export type JobLabelsView = z.output<typeof jobLabelsSchema>
 /** Each task's name. A task replaces the job's earlier task with the same name, whose name becomes null. */
 export const taskNamesSchema = z.array(z.string().max(MAX_PATH_LENGTH).nullable()).max(100_000)
 
+/** Each task's row in its job's table of results. Volunteers never get it. */
+export const taskRowsSchema = z.object({
+  parameters: z.array(z.string()),
+  rows: z
+    .array(z.object({ position: z.int(), input: z.string().nullable(), cells: z.array(z.string()) }))
+    .max(100_000),
+})
+export type TaskRowsView = z.output<typeof taskRowsSchema>
+
 export const STALL_CAUSES = [
   'disk-full',
   'disk-error',

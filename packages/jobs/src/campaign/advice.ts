@@ -109,7 +109,7 @@ export function adviseOnTime({ limits, invited, cpuTimeMs }: FailureAdviceContex
 }
 
 /** Suggests a remedy for a task that volunteers could not compute. */
-function adviseOnFailure(
+export function adviseOnFailure(
   { cause, code, cpuTimeMs }: Pick<TaskFailureView, 'cause' | 'code' | 'cpuTimeMs'>,
   context: FailureAdviceContext = {},
 ): Phrase {

@@ -94,7 +94,7 @@ export interface SendOptions {
   /** The inputs whose transfer time is estimated, if the command sends several campaigns. Default: this campaign's. */
   readonly estimated?: readonly Pick<CampaignInput, 'length'>[]
   /** What makes the campaign a part of a job. */
-  readonly part?: Pick<CampaignSubmission, 'job' | 'held' | 'taskNames' | 'calls'>
+  readonly part?: Pick<CampaignSubmission, 'job' | 'held' | 'taskNames' | 'taskRows' | 'calls'>
 }
 
 /**

@@ -203,13 +203,14 @@ function createTrimmer(
   }
 }
 
-function listOmittedPackages(job: PlannedJob, { module, code, packages }: ProgramToRun): readonly string[] {
+function listOmittedPackages(job: PlannedJob, { module, code }: ProgramToRun): readonly string[] {
   const hidesFailure = job.options.okExit?.includes(OMITTED_PACKAGE_EXIT_CODE)
   if (!isDefaultRuntime(module) || hidesFailure) return []
   if (job.context.omittedPackages !== undefined) return job.context.omittedPackages
-  const modules = [...code, ...packages.filter(({ path }) => path.endsWith('.py'))]
-  const scanned = new Set(modules.map((file) => file.source))
   const sent = listSentFiles({ ...job, context: { ...job.context, emit: () => {} } })
+  // A shared file may be a module too.
+  const modules = [...code, ...sent.filter(({ source }) => source.endsWith('.py'))]
+  const scanned = new Set(modules.map(({ source }) => resolve(source)))
   return listUnreachablePackages(
     [...scanned].map((path) => readFileSync(path, 'utf8')),
     new Set(sent.map((file) => file.source)).difference(scanned),

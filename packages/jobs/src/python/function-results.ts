@@ -9,7 +9,7 @@ import { discardResult } from '../results/doubt.ts'
 import { assertNameIsFree, confirmFetched, type ResultPart, type ResultSource } from '../results/fetch.ts'
 import { writeOutcome } from '../results/outputs.ts'
 import { RunRecord } from '../results/record.ts'
-import { writeTable } from '../results/table.ts'
+import { formatCsv, writeTable } from '../results/table.ts'
 import {
   describeWritten,
   detectFileChange,
@@ -64,7 +64,7 @@ export async function fetchFunctionResults(
   const folder = new ItemFolder(outputDir, new Set(parts.map(({ campaign }) => campaign.id)))
   for (const part of parts) await fetchPart(client, part, folder)
   folder.discardObsolete()
-  const items = folder.listItems()
+  const items = listItemPositions(parts, folder.fetched)
   writeTable(outputDir, [TABLE_HEADER, ...items.map(toRow)], emit)
   warnAboutChanges(folder.changes, emit)
   await confirmFetched(client, folder.record, folder.changes)
@@ -85,25 +85,64 @@ async function fetchPart(client: ResultSource, part: ResultPart, folder: ItemFol
     async ({ index, trap, digest }, chunks) => {
       const taskName = part.names.get(index)
       if (taskName === undefined) return
-      const results = await readCallResults(await buffer(chunks), trap, Number.parseInt(taskName, 10))
-      const positions = parsePositions(taskName, results.length)
+      const items = await splitIntoItems(taskName, await buffer(chunks), trap)
       // This result may correct an earlier one.
       withdraw(index)
-      // A task that has failed as a whole has one result for all of its items.
-      const isPerItem = results.length === positions.length
-      for (const [offset, position] of positions.entries()) {
-        if (position === null) continue
-        const result = results[isPerItem ? offset : 0] as CallResult
+      for (const { offset, position, result } of items)
         folder.save(position, { key: `${digest}/${offset}`, campaign, index }, result)
-      }
-      const used = positions.filter((position) => position !== null)
-      written.set(index, used)
+      written.set(
+        index,
+        items.map(({ position }) => position),
+      )
     },
     { withdraw },
   )
-  // A task without a result gets rows too. If its name is a single number, only its first item is known.
-  for (const taskName of part.names.values())
-    for (const position of parsePositions(taskName, 1)) if (position !== null) folder.include(position)
+}
+
+/** Returns the results of the items that a task's name lists. `offset` is the place of an item's answer in the output. */
+export async function splitIntoItems(
+  taskName: string,
+  output: Uint8Array,
+  trap: string | null,
+): Promise<{ offset: number; position: number; result: CallResult }[]> {
+  const results = await readCallResults(output, trap, Number.parseInt(taskName, 10))
+  const positions = parsePositions(taskName, results.length)
+  // A task that has failed as a whole has one result for all of its items.
+  const isPerItem = results.length === positions.length
+  return positions.flatMap((position, offset) =>
+    position === null ? [] : [{ offset, position, result: results[isPerItem ? offset : 0] as CallResult }],
+  )
+}
+
+export function toItemResult(
+  position: number,
+  { value, error }: CallResult,
+  failure: string | null,
+): ItemResult {
+  return {
+    name: String(position),
+    status: failure === null ? 'ok' : 'failed',
+    value,
+    error: error || (failure ?? ''),
+  }
+}
+
+/** Lists all items in order, including those without a result. Of a task whose name is a single number, only the first is known. */
+export function listItemPositions(
+  parts: readonly ResultPart[],
+  results: ReadonlyMap<number, ItemResult>,
+): ItemResult[] {
+  const named = parts.flatMap(({ names }) => [...names.values()].flatMap((name) => parsePositions(name, 1)))
+  const last = [...named, ...results.keys()].reduce<number>((most, one) => Math.max(most, one ?? -1), -1)
+  return Array.from(
+    { length: last + 1 },
+    (_, position) =>
+      results.get(position) ?? { name: String(position), status: 'no result', value: '', error: '' },
+  )
+}
+
+export function formatItemTable(items: readonly ItemResult[]): Buffer {
+  return formatCsv([TABLE_HEADER, ...items.map(toRow)])
 }
 
 function toRow({ name, status, value, error }: ItemResult): string[] {
@@ -118,9 +157,8 @@ class ItemFolder {
   readonly changes = new Map<string, string>()
   readonly #path: string
   readonly #campaigns: ReadonlySet<string>
-  /** The items that have a result in this fetch, by name. */
-  readonly #fetched = new Map<string, ItemResult>()
-  #itemCount = 0
+  /** The items that have a result in this fetch, by position. */
+  readonly fetched = new Map<number, ItemResult>()
 
   /** @param campaigns the ids of the job's campaigns */
   constructor(path: string, campaigns: ReadonlySet<string>) {
@@ -129,13 +167,9 @@ class ItemFolder {
     this.#campaigns = campaigns
   }
 
-  /** Makes the job's list of items reach at least to `position`. */
-  include(position: number): void {
-    this.#itemCount = Math.max(this.#itemCount, position + 1)
-  }
-
   /** Writes an item's files, unless an earlier fetch has written the same result. */
-  save(position: number, origin: Origin, { outcome, value, error }: CallResult): void {
+  save(position: number, origin: Origin, result: CallResult): void {
+    const { outcome } = result
     const name = String(position)
     assertNameIsFree(this.#path, name, this.record, this.#campaigns)
     if (this.#isWritten(name, origin.key)) {
@@ -148,31 +182,21 @@ class ItemFolder {
       this.record.save([[name, { ...origin, failure, written: describeWritten(outcome) }]])
     }
     const failure = this.record.entries.get(name)?.failure ?? null
-    const status = failure === null ? 'ok' : 'failed'
-    this.#fetched.set(name, { name, status, value, error: error || (failure ?? '') })
-    this.include(position)
+    this.fetched.set(position, toItemResult(position, result, failure))
   }
 
   discard(position: number): void {
     const name = String(position)
     discardResult(this.record, this.#path, name)
-    this.#fetched.delete(name)
+    this.fetched.delete(position)
   }
 
   /** Discards the results of items that the script has since removed or changed, unless the user edited them. */
   discardObsolete(): void {
     for (const [name, { campaign }] of [...this.record.entries]) {
-      const isObsolete = this.#campaigns.has(campaign) && !this.#fetched.has(name)
+      const isObsolete = this.#campaigns.has(campaign) && !this.fetched.has(Number(name))
       if (isObsolete && this.#detectChange(name) === undefined) discardResult(this.record, this.#path, name)
     }
-  }
-
-  /** Lists all items in order, including those without a result. */
-  listItems(): ItemResult[] {
-    return Array.from({ length: this.#itemCount }, (_, position) => {
-      const name = String(position)
-      return this.#fetched.get(name) ?? { name, status: 'no result', value: '', error: '' }
-    })
   }
 
   /** Whether the result with this key was written completely, and its files are still there. */

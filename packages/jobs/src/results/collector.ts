@@ -16,12 +16,8 @@ import {
   type TaskOutcome,
   writeOutcome,
 } from './outputs.ts'
-import { findOverflow, type Overflow } from './overflow.ts'
 import type { RunRecord, RunRecordEntry } from './record.ts'
 import { describeWritten } from './verify.ts'
-
-/** Matches the messages that language runtimes print when an allocation fails. */
-const OUT_OF_MEMORY = /out of memory|MemoryError|bad_alloc|cannot allocate|allocation .*failed/i
 
 interface CollectorPlan {
   readonly task: Pick<PreparedTask, 'kind'>
@@ -39,12 +35,6 @@ export class ResultCollector {
   readonly #announced = new Map<string, string>()
   /** The outcome of each task by result name. It is filled only if there is no output folder. */
   readonly endings = new Map<string, TaskOutcome>()
-  /** The CPU time of a task that ran out of fuel, if a volunteer reported it. */
-  outOfFuelAfter: number | undefined
-  /** Whether any failed program reported that it ran out of memory. */
-  lackedMemory = false
-  /** The tasks that the check for an overflow has stopped, by name. */
-  readonly overflows = new Map<string, Overflow>()
   /** The output of the first task that failed, other than for lack of a Python package. */
   firstFailure: TaskOutcome['output'] | undefined
 
@@ -109,7 +99,6 @@ export class ResultCollector {
       this.#discard(name)
       if (corrected && corrected !== entry.corrected) this.#emit(describeRevision('corrected', name))
       const failure = typeof ending === 'string' ? ending : this.#store(name, ending)
-      if (failure === 'out-of-fuel') this.outOfFuelAfter ??= cpuTimeMs
       const written = typeof ending === 'string' ? undefined : describeWritten(ending)
       this.#record.save([[name, { ...entry, failure, cpuTimeMs, corrected, tolerates, own, written }]])
       this.#plan.onResult?.(name)
@@ -171,12 +160,8 @@ export class ResultCollector {
   /** Stores a task's outcome. Returns why the task failed, or null if it succeeded. */
   #store(name: string, ending: TaskOutcome): string | null {
     const { outputDir, okExit } = this.#plan.options
-    if (ignoreAcceptedExitCode(describeFailure(ending), okExit) !== null) {
-      this.lackedMemory ||= isOutOfMemoryFailure(ending)
-      const overflow = findOverflow(ending)
-      if (overflow !== undefined) this.overflows.set(name, overflow)
-      if (ending.output.exitCode !== OMITTED_PACKAGE_EXIT_CODE) this.firstFailure ??= ending.output
-    }
+    const hasFailed = ignoreAcceptedExitCode(describeFailure(ending), okExit) !== null
+    if (hasFailed && ending.output.exitCode !== OMITTED_PACKAGE_EXIT_CODE) this.firstFailure ??= ending.output
     if (outputDir !== undefined) return writeOutcome(outputDir, name, ending, okExit)
     this.endings.set(name, ending)
     return describeFailure(ending)
@@ -191,11 +176,4 @@ function isUnderverified(
   if (lowered === undefined || verification === undefined) return false
   if (verification.engines === 'diverse' && lowered.engines !== 'diverse') return true
   return Math.max(lowered.f, tolerates) < verification.f
-}
-
-/** Whether the program exited with an error, and the end of its standard error reports a failed allocation. */
-export function isOutOfMemoryFailure({ output: { exitCode, stderr } }: TaskOutcome): boolean {
-  return (
-    exitCode !== null && exitCode !== 0 && OUT_OF_MEMORY.test(Buffer.from(stderr.subarray(-4096)).toString())
-  )
 }

@@ -2,7 +2,7 @@
 
 import { tmpdir } from 'node:os'
 import { buffer } from 'node:stream/consumers'
-import { type CampaignSummaryView, groupJobs } from '@askee/client'
+import { type CampaignSummaryView, groupJobs, type TaskRowsView } from '@askee/client'
 import { escapeTerminalText } from '@askee/core/text'
 import type { OutputChunks } from '../campaign/collect.ts'
 import { usageError } from '../errors.ts'
@@ -12,6 +12,7 @@ import { ResultCollector } from './collector.ts'
 import { receiveOutcome } from './large-output.ts'
 import { existingResultPaths, type TaskOutcome } from './outputs.ts'
 import { RunRecord, type RunRecordEntry } from './record.ts'
+import { arrangeTasks } from './rows.ts'
 import { hasResultsTable, type ResultsTableRow, writeResultsTable } from './table.ts'
 import { detectFileChange, detectResultChange, isResultLost, warnAboutChanges } from './verify.ts'
 
@@ -22,6 +23,8 @@ export interface JobPart {
   /** The names of the tasks that were not replaced, by index. Tasks that were submitted without names have their numbers. */
   readonly names: ReadonlyMap<number, string>
   readonly isNamed: boolean
+  /** The tasks' inputs and parameters, if they were sent with them. */
+  readonly rows?: TaskRowsView | undefined
 }
 
 /** What fetching needs to know about a campaign. */
@@ -48,9 +51,17 @@ export async function loadTaskNames(
   client: JobHost,
   campaign: CampaignSummaryView,
   { withReplaced = false } = {},
-): Promise<Pick<JobPart, 'names' | 'isNamed'>> {
-  const { id, job, outcomes, tasks: length } = campaign
-  const given = outcomes && (await client.taskNames(id)).names
+): Promise<Pick<JobPart, 'names' | 'isNamed' | 'rows'>> {
+  const { names, rows } = await client.taskNames(campaign.id)
+  return { ...nameTasks(campaign, names, withReplaced), rows }
+}
+
+/** @param given the names that the agent has */
+export function nameTasks(
+  { id, job, tasks: length }: Pick<CampaignSummaryView, 'id' | 'job' | 'tasks'>,
+  given: readonly (string | null)[] | undefined,
+  withReplaced = false,
+): Pick<JobPart, 'names' | 'isNamed'> {
   const prefix = job?.id === undefined ? '' : `${id.slice(0, 12)}-`
   const named = withReplaced
     ? given?.map((name, index) => name ?? `replaced-${id.slice(0, 12)}-${index}`)
@@ -157,7 +168,7 @@ export function assertNameIsFree(
     )
 }
 
-/** A table of `askee run` stays, because it has the inputs and parameters, which the agent lacks. */
+/** A table of `askee run` stays, because that command may have selected or rearranged its rows. */
 async function writeFetchedTable(
   client: ResultSource,
   parts: readonly ResultPart[],
@@ -165,18 +176,19 @@ async function writeFetchedTable(
   emit: Emit,
 ): Promise<void> {
   if (record.entries.values().some(({ key }) => key !== '') && hasResultsTable(outputDir)) return
-  const rows: ResultsTableRow[] = []
-  for (const { campaign, names } of parts) {
-    const isComplete = names.values().every((name) => record.entries.get(name)?.failure !== undefined)
-    const tasks = isComplete ? [] : (await client.overview(campaign.id)).tasks
-    for (const [index, name] of names) {
-      const entry = record.entries.get(name)
-      const abortReason = entry?.failure === undefined ? tasks[index]?.failure?.message : undefined
-      rows.push({ job: { input: { path: null }, cells: [{ text: name }] }, name, entry, abortReason })
-    }
-  }
+  const hasRows = parts.every(({ rows, names }) => rows !== undefined || names.size === 0)
+  const loaded = await Array.fromAsync(parts, async (part) => {
+    const isComplete = part.names.values().every((name) => record.entries.get(name)?.failure !== undefined)
+    return { ...part, tasks: isComplete ? [] : (await client.overview(part.campaign.id)).tasks }
+  })
+  const { parameters, tasks } = arrangeTasks(loaded)
+  const rows = tasks.map(({ part, index, ...task }): ResultsTableRow => {
+    const entry = record.entries.get(task.name)
+    const abortReason = entry?.failure === undefined ? part.tasks[index]?.failure?.message : undefined
+    return { ...task, entry, abortReason }
+  })
   const okExit = parts.at(-1)?.campaign.job?.okExit
-  writeResultsTable(outputDir, ['task'], rows, okExit, { root: outputDir, emit }, 'plain')
+  writeResultsTable(outputDir, parameters, rows, okExit, emit, hasRows ? undefined : 'plain')
 }
 
 /** If the agent lacks the tasks' names, the folder of `askee run` has them. */

@@ -1,7 +1,9 @@
 import {
+  closeSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
+  openSync,
   readdirSync,
   readFileSync,
   readSync,
@@ -17,6 +19,7 @@ import { escapeTerminalText } from '@askee/core/text'
 import { KIB, MIB } from '@askee/core/units'
 import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
 import { type Emit, type JobContext, note, warning } from '../events.ts'
+import { tryStat } from '../inputs/files.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
 
 /** The suffixes of the files and folders that make up one result. */
@@ -78,7 +81,13 @@ export function describeFiles(files: readonly ProgramFile[], folder: string): st
 }
 
 /** The trap or the nonzero exit code of a program; null if it succeeded. */
-export function describeFailure({ trap, output }: TaskOutcome): string | null {
+export function describeFailure({
+  trap,
+  output,
+}: {
+  trap: string | null
+  output: Pick<ProgramOutput, 'exitCode'>
+}): string | null {
   if (trap !== null) return trap
   return output.exitCode === 0 ? null : `exit code ${output.exitCode}`
 }
@@ -149,6 +158,19 @@ export function readStoredOutput(directory: string, name: string): Omit<ProgramO
     stdout: read(find('.out', '.failed/stdout')),
     stderr: read(find('.err')),
     files: files.map(({ path, source }) => ({ path, bytes: read(source) })),
+  }
+}
+
+/** Reads the end of a task's error output, which is empty if it has none. */
+export function readStoredErrorTail(directory: string, name: string, length: number): Uint8Array {
+  const path = join(directory, `${name}.err`)
+  const size = tryStat(path)?.size ?? 0
+  if (size === 0) return new Uint8Array()
+  const file = openSync(path, 'r')
+  try {
+    return Buffer.concat([...readPieces(file, Math.max(0, size - length), size)])
+  } finally {
+    closeSync(file)
   }
 }
 

@@ -2,8 +2,8 @@ import { appendFileSync, closeSync, existsSync, openSync, readFileSync } from 'n
 import { basename, dirname, join, sep } from 'node:path'
 import { digestOf, formatCsvCell, orUndefined, protectCsvCell, renameWithRetrySync } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
-import { type Emit, type JobContext, note, warning } from '../events.ts'
-import { toTaskPath } from '../inputs/task-paths.ts'
+import { type Emit, note, warning } from '../events.ts'
+import { tryStat } from '../inputs/files.ts'
 import { ignoreAcceptedExitCode, PART_FILE, writeResultFile } from './outputs.ts'
 import { RunRecord, type RunRecordEntry } from './record.ts'
 
@@ -14,18 +14,27 @@ const TABLE = /^results(?:-\d+)?\.csv$/
  */
 const WRITTEN = '.askee-tables'
 
+const MAX_ANSWER_LENGTH = 1000
+/** A larger output is not read for the table. */
+export const MAX_ANSWER_BYTES = 4 * MAX_ANSWER_LENGTH
+
 /** `parameters` for the table of a run with `--sweep` or `--params`, and `plain` for any other. */
 type TableKind = 'parameters' | 'plain'
 
-export interface ResultsTableRow {
-  readonly job: { input: { path: string | null }; cells: readonly { text: string }[] }
+/** What the table says about a task before it has run. */
+export interface TaskCells {
+  readonly input: string | null
+  readonly cells: readonly string[]
+}
+
+export interface ResultsTableRow extends TaskCells {
   /** The name of the task's result. */
   readonly name: string
   /** The task's record entry; undefined if the task was not submitted. */
   readonly entry: Pick<RunRecordEntry, 'failure' | 'cpuTimeMs'> | undefined
   /** Why volunteers could not finish the task, which then has no output. */
   readonly abortReason?: string | undefined
-  /** The task's output as one line. The table has a last column for it if any row has one. */
+  /** The task's output, if it is one short line. The table has a last column for it if any row has one. */
   readonly answer?: string | undefined
 }
 
@@ -77,23 +86,28 @@ export function hasResultsTable(directory: string): boolean {
   }
 }
 
-/** Returns the content of `results.csv`, with the paths of inputs relative to `root`. */
+/** Returns a task's standard output for the table, if it is one short line of text. */
+export function formatAnswer(stdout: Buffer): string | undefined {
+  const text = stdout.toString().trim()
+  const isLine = text !== '' && !/[^\P{Cc}\t]|\ufffd/u.test(text)
+  return isLine && text.length <= MAX_ANSWER_LENGTH ? text : undefined
+}
+
+/** Returns the content of `results.csv`. */
 export function formatResultsTable(
   parameters: readonly string[],
   rows: readonly ResultsTableRow[],
   okExit: readonly number[] | undefined,
-  root: string,
 ): Buffer {
-  return formatCsv(listCells(parameters, rows, okExit, root))
+  return formatCsv(listCells(parameters, rows, okExit))
 }
 
 function listCells(
   parameters: readonly string[],
   rows: readonly ResultsTableRow[],
   okExit: readonly number[] | undefined,
-  root: string,
 ): string[][] {
-  const hasInputs = rows.some(({ job }) => job.input.path !== null)
+  const hasInputs = rows.some(({ input }) => input !== null)
   const hasAnswers = rows.some(({ answer }) => answer !== undefined)
   const own = (name: string): string => (parameters.includes(name) ? own(`askee_${name}`) : name)
   const header = [
@@ -102,9 +116,9 @@ function listCells(
     ...['status', 'exit_code', 'cpu_seconds', 'output', 'error'].map(own),
     ...(hasAnswers ? [own('answer')] : []),
   ]
-  const lines = rows.map(({ job, name, entry, abortReason, answer = '' }) => [
-    ...(hasInputs ? [toTaskPath(job.input.path ?? '', root)] : []),
-    ...job.cells.map(({ text }) => text),
+  const lines = rows.map(({ input, cells, name, entry, abortReason, answer = '' }) => [
+    ...(hasInputs ? [input ?? ''] : []),
+    ...cells,
     ...(abortReason === undefined
       ? outcomeCells(name.replaceAll(sep, '/'), entry, okExit)
       : ['failed', '', '', '', abortReason]),
@@ -113,22 +127,29 @@ function listCells(
   return [header, ...lines]
 }
 
-function formatCsv(lines: readonly (readonly string[])[]): Buffer {
+export function formatCsv(lines: readonly (readonly string[])[]): Buffer {
   const text = lines.map((cells) => `${cells.map(formatCsvCell).join(',')}\n`).join('')
   // Excel reads UTF-8 only after a byte order mark.
   return Buffer.from(/\P{ASCII}/u.test(text) ? `\ufeff${text}` : text)
 }
 
-/** Writes a run's `results.csv`: one row for each task, in the order of the tasks. */
+/** Writes a run's `results.csv`: one row for each task, in the order of the tasks, with the answers in the folder. */
 export function writeResultsTable(
   directory: string,
   parameters: readonly string[],
   rows: readonly ResultsTableRow[],
   okExit: readonly number[] | undefined,
-  { root, emit }: Pick<JobContext, 'root' | 'emit'>,
+  emit: Emit,
   kind: TableKind = parameters.length > 0 ? 'parameters' : 'plain',
 ): void {
-  writeTable(directory, listCells(parameters, rows, okExit, root), emit, kind)
+  const answered = rows.map((row) => {
+    const path = join(directory, `${row.name}.out`)
+    const file = ignoreAcceptedExitCode(row.entry?.failure, okExit) === null ? tryStat(path) : undefined
+    return file?.isFile() && file.size <= MAX_ANSWER_BYTES
+      ? { ...row, answer: formatAnswer(readFileSync(path)) }
+      : row
+  })
+  writeTable(directory, listCells(parameters, answered, okExit), emit, kind)
 }
 
 /** Writes a header and rows to `results.csv`, or to `results-2.csv` and so on if that file is the user's. */

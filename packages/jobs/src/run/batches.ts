@@ -63,7 +63,10 @@ export function splitIntoBatches(tasks: readonly PlannedTask[]): Batch[] {
   let remainingBytes = 0
   let remainingUnread = 0
   for (const task of tasks) {
-    const inline = Buffer.byteLength(task.name) + (task.length <= MAX_INLINE_INPUT_BYTES ? task.length : 0)
+    const { input, cells } = task.job
+    const described = [task.name, input.path, ...cells.map(({ text }) => text)]
+    const inline =
+      Buffer.byteLength(JSON.stringify(described)) + (task.length <= MAX_INLINE_INPUT_BYTES ? task.length : 0)
     const last = batches.at(-1)
     const fits = inline <= remainingBytes && remainingUnread > 0
     if (last !== undefined && last.length < MAX_CAMPAIGN_TASKS && fits) last.push(task)

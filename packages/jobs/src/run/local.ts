@@ -10,7 +10,7 @@ import {
   extractCheckpointOutput,
 } from '@askee/sandbox'
 import type { PreparedTask } from '@askee/wasi'
-import { adviseOnMemory, adviseOnTime, isCrash, listTrapAdvice } from '../campaign/advice.ts'
+import { adviseOnTime, isCrash } from '../campaign/advice.ts'
 import { MAX_TASK_TIME } from '../campaign/limits.ts'
 import { usageError } from '../errors.ts'
 import { type Emit, type JobContext, type JobNotice, note, warning, withProgress } from '../events.ts'
@@ -26,10 +26,9 @@ import {
 import { LARGE_MODULE_THRESHOLD_BYTES } from '../program/converted.ts'
 import { instrumentForThisMachine } from '../program/prepare.ts'
 import { OMITTED_PACKAGE_EXIT_CODE } from '../python/archive.ts'
-import { adviseOnFormats } from '../python/limits.ts'
-import { adviseOnUnsupported, hasTraceback } from '../python/unsupported.ts'
+import { hasTraceback } from '../python/unsupported.ts'
 import { adviseOnAbsolutePaths } from '../results/absolute-paths.ts'
-import { isOutOfMemoryFailure } from '../results/collector.ts'
+import { adviseOnFailedTasks } from '../results/failure-advice.ts'
 import {
   createFileSaver,
   decodeOutcome,
@@ -41,8 +40,8 @@ import {
   type TaskOutcome,
   writeOutcome,
 } from '../results/outputs.ts'
-import { findOverflow } from '../results/overflow.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
+import { describeTask } from '../results/rows.ts'
 import { type ResultsTableRow, writeResultsTable } from '../results/table.ts'
 import { findDifferingFile, isResultLost } from '../results/verify.ts'
 import { reportBacktrace } from './backtrace.ts'
@@ -183,8 +182,12 @@ export async function runLocally(
   if (!(await nativeCheck.conclude({ isSilent: !nativeCheck.isWanted }))) exitCode ||= 1
   // The table of another command stays with its results.
   if (outputDir === undefined || hasOtherResults || plan.options.isStaging) return exitCode
-  const rows = tasks.map((task, i) => ({ ...task, entry: outcomes[i] }))
-  writeResultsTable(outputDir, invocation.parameters, rows, okExit, context)
+  const rows = tasks.map((task, i) => ({
+    ...describeTask(task.job, context),
+    name: task.name,
+    entry: outcomes[i],
+  }))
+  writeResultsTable(outputDir, invocation.parameters, rows, okExit, emit)
   return exitCode
 }
 
@@ -234,21 +237,15 @@ function report(
   emitOutput(ending, emit)
   if (failure !== describeFailure(ending)) emit(note('task-failed', failure ?? ''))
   if (ending.trap === OUT_OF_TIME) emit(note('task-failed', formatTimeout(limits)))
-  const overflow = findOverflow(ending)
-  const advice =
-    overflow === undefined
-      ? listTrapAdvice([ending.trap], { limits, cpuTimeMs, hasDeepStack: true })
-      : [overflow.advice]
-  for (const line of advice) emit(note('advice', line))
-  const isSuccess = ignoreAcceptedExitCode(failure, okExit) === null
-  if (!isSuccess && !hasTraceback(ending.output.stderr))
-    for (const line of suggestOkExitOption([failure], okExit)) emit(note('advice', line))
-  if (!isSuccess && isOutOfMemoryFailure(ending))
-    emit(note('advice', phrase`The program reports a lack of memory. ${adviseOnMemory({ limits })}`))
-  const paths = isSuccess ? undefined : adviseOnAbsolutePaths(ending.output, task.module, absoluteFiles)
-  const formats = isSuccess ? undefined : adviseOnFormats(ending.output.stderr)
-  const unsupported = isSuccess ? undefined : adviseOnUnsupported(ending.output.stderr)
-  for (const line of [paths, formats, unsupported]) if (line !== undefined) emit(note('advice', line))
+  if (failure !== null && ignoreAcceptedExitCode(failure, okExit) !== null) {
+    const { stderr } = ending.output
+    const advice = [
+      ...adviseOnFailedTasks([{ failure, cpuTimeMs, stderr }], { limits, hasDeepStack: true }),
+      ...(hasTraceback(stderr) ? [] : suggestOkExitOption([failure], okExit)),
+      adviseOnAbsolutePaths(ending.output, task.module, absoluteFiles),
+    ]
+    for (const line of advice) if (line !== undefined) emit(note('advice', line))
+  }
   if (skipped > 0)
     emit(
       note(

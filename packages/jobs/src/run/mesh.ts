@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { CampaignSummaryView, NodeStatusView } from '@askee/client'
+import type { CampaignSummaryView, NodeStatusView, TaskRowsView } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import { formatUndecidedReasons } from '../campaign/advice.ts'
@@ -33,8 +33,10 @@ import { RUNTIME_GENERATION } from '../python/generation.ts'
 import { ResultCollector } from '../results/collector.ts'
 import { discardResult, withdrawDoubtedResults } from '../results/doubt.ts'
 import { confirmFetched } from '../results/fetch.ts'
+import { lockFolder } from '../results/folder-lock.ts'
 import { createFileSaver, emitOutput, ignoreAcceptedExitCode } from '../results/outputs.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
+import { describeTask, toTaskRows } from '../results/rows.ts'
 import { isResultsTable, writeResultsTable } from '../results/table.ts'
 import { detectFileChange, detectResultChange, warnAboutChanges } from '../results/verify.ts'
 import { adoptCampaigns, type Batch, findPendingBatches, splitIntoBatches } from './batches.ts'
@@ -70,20 +72,33 @@ export async function runOnMesh(
 ): Promise<boolean> {
   const { outputDir, check, okExit } = plan.options
   const record = new RunRecord(outputDir)
+  // Until the submissions are recorded. No other command writes to a folder of the agent.
+  using sending = new DisposableStack()
+  if (outputDir !== undefined && !plan.options.isStaging)
+    sending.use(await lockFolder(outputDir, context.emit))
+  record.refresh()
   const tasks = await buildPlannedTasks(jobs, invocation, plan, record, outputDir, context.emit)
-  const run = new MeshRun(client, plan, record, tasks, context.emit)
+  const rowsOf = (some: readonly PlannedTask[]): TaskRowsView =>
+    toTaskRows(
+      some.map(({ job }) => job),
+      invocation.parameters,
+      context,
+    )
+  const run = new MeshRun(client, { ...plan, rowsOf }, record, tasks, context.emit)
   const writeTable = (folder: string, emit: Emit = () => {}): void => {
     // The agent builds the table of its own jobs on request.
     if (plan.options.isStaging) return
     const rows = tasks.map((task) => ({
-      ...task,
+      ...describeTask(task.job, context),
+      name: task.name,
       entry: run.entryOf(task),
       abortReason: run.aborted.get(task.name),
     }))
-    writeResultsTable(folder, invocation.parameters, rows, okExit, { root: context.root, emit })
+    writeResultsTable(folder, invocation.parameters, rows, okExit, emit)
   }
   await run.resume()
   await run.send(() => invocation.common.assertUnchanged())
+  sending.dispose()
   // An interrupted run must not leave a table that lists the results that it replaces.
   if (outputDir !== undefined && isResultsTable(join(outputDir, 'results.csv'))) writeTable(outputDir)
   // Touch before waiting, so that an input that changes in the meantime stays newer than its result.
@@ -108,10 +123,14 @@ export async function runOnMesh(
   return isSuccess
 }
 
+interface RowPlan extends MeshRunPlan {
+  readonly rowsOf: (tasks: readonly PlannedTask[]) => TaskRowsView
+}
+
 /** The state of one `askee run` on the mesh, with a method for each phase: resume, send, wait and conclude. */
 class MeshRun {
   readonly #client: JobHost
-  #plan: MeshRunPlan
+  #plan: RowPlan
   readonly #record: RunRecord
   readonly #warnedIssuers = new Set<string>()
   readonly #tasks: readonly PlannedTask[]
@@ -137,13 +156,7 @@ class MeshRun {
   /** The tasks that failed at the volunteers without returning anything, and why. */
   readonly aborted = new Map<string, string>()
 
-  constructor(
-    client: JobHost,
-    plan: MeshRunPlan,
-    record: RunRecord,
-    tasks: readonly PlannedTask[],
-    emit: Emit,
-  ) {
+  constructor(client: JobHost, plan: RowPlan, record: RunRecord, tasks: readonly PlannedTask[], emit: Emit) {
     this.#client = client
     this.#plan = plan
     this.#record = record
@@ -397,6 +410,7 @@ class MeshRun {
     const part = {
       job: { format: this.#plan.task.kind, ...(id && { id }), ...(unsent > 0 && { unsent }) },
       taskNames: tasks.map(({ name }) => name),
+      ...(status.features?.includes('task-rows') && { taskRows: this.#plan.rowsOf(tasks) }),
       ...(this.#isHeld && { held: true }),
     }
     const isFirst = tasks.length + unsent === this.#unsent.length
@@ -469,6 +483,7 @@ class MeshRun {
     const ended = this.#tasks.map((task) => ({
       name: task.name,
       failure: ignoreAcceptedExitCode(this.entryOf(task)?.failure, options.okExit),
+      cpuTimeMs: this.entryOf(task)?.cpuTimeMs,
     }))
     const run = { ended, changed: this.changed, aborted: this.aborted }
     reportProblems(run, this.#plan, this.#collector, this.#emit)

@@ -3,22 +3,30 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { shellQuote } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
-import { adviseOnMemory, explainTraps, isCrash } from '../campaign/advice.ts'
+import { isCrash } from '../campaign/advice.ts'
 import type { CampaignPlan } from '../campaign/send.ts'
 import { type Emit, note, warning } from '../events.ts'
 import type { RunOptions } from '../options.ts'
-import { phrase } from '../phrase.ts'
-import { adviseOnFormats } from '../python/limits.ts'
-import { adviseOnUnsupported, hasTraceback } from '../python/unsupported.ts'
+import { hasTraceback } from '../python/unsupported.ts'
 import { adviseOnAbsolutePaths } from '../results/absolute-paths.ts'
 import type { ResultCollector } from '../results/collector.ts'
-import { suggestOkExitOption } from '../results/outputs.ts'
+import {
+  adviseOnFailedTasks,
+  findOverflow,
+  MAX_EXAMINED_FAILURES,
+  STDERR_TAIL_BYTES,
+} from '../results/failure-advice.ts'
+import { readStoredErrorTail, suggestOkExitOption } from '../results/outputs.ts'
 
 const MAX_LISTED = 10
 
 interface EndedRun {
   /** Each task's failure is null if it succeeded, and undefined if it has no result. */
-  readonly ended: readonly { readonly name: string; readonly failure: string | null | undefined }[]
+  readonly ended: readonly {
+    readonly name: string
+    readonly failure: string | null | undefined
+    readonly cpuTimeMs?: number | undefined
+  }[]
   /** The results that were modified on disk, and how. */
   readonly changed: ReadonlyMap<string, string>
   /** The tasks that failed without output, and why. */
@@ -29,36 +37,40 @@ interface EndedRun {
 export function reportProblems(
   run: EndedRun,
   plan: CampaignPlan & { readonly options: RunOptions; readonly isObserved: boolean | undefined },
-  { outOfFuelAfter, lackedMemory, firstFailure, overflows }: ResultCollector,
+  { endings, firstFailure }: ResultCollector,
   emit: Emit,
 ): void {
   const { ended } = run
   const { limits, work, options } = plan
-  const failed = ended.filter(({ failure }) => typeof failure === 'string')
-  for (const { name, failure } of failed.slice(0, MAX_LISTED))
-    emit(note('task-failed', `${escapeTerminalText(name)}: ${overflows.get(name)?.cause ?? failure}`))
+  const { outputDir } = options
+  const readStderr = (name: string): Uint8Array | undefined =>
+    outputDir === undefined
+      ? endings.get(name)?.output.stderr
+      : readStoredErrorTail(outputDir, name, STDERR_TAIL_BYTES)
+  const failed = ended
+    .flatMap(({ failure, ...task }) => (typeof failure === 'string' ? [{ ...task, failure }] : []))
+    .map((task, i) => ({ ...task, stderr: i < MAX_EXAMINED_FAILURES ? readStderr(task.name) : undefined }))
+  for (const task of failed.slice(0, MAX_LISTED))
+    emit(
+      note('task-failed', `${escapeTerminalText(task.name)}: ${findOverflow(task)?.cause ?? task.failure}`),
+    )
   if (failed.length > MAX_LISTED)
     emit(note('task-failed', `… and ${failed.length - MAX_LISTED} more that failed`))
-  const context = { limits, invited: work.invited, cpuTimeMs: outOfFuelAfter }
-  const failures = failed.filter(({ name }) => !overflows.has(name)).map(({ failure }) => failure ?? null)
-  for (const line of new Set(overflows.values().map(({ advice }) => advice))) emit(note('advice', line))
-  for (const line of explainTraps(failures, { ...context, hasDeepStack: true })) emit(note('advice', line))
+  const context = { limits, invited: work.invited, hasDeepStack: true }
+  for (const advice of adviseOnFailedTasks(failed, context)) emit(note('advice', advice))
   // Only Python's tasks are observed, and they have no backtrace.
   const crashed = plan.isObserved ? undefined : failed.find(({ failure }) => isCrash(failure))
   if (crashed !== undefined)
     emit(
       note('advice', `For a backtrace, add: --local --task ${shellQuote(escapeTerminalText(crashed.name))}`),
     )
-  if (lackedMemory)
-    emit(note('advice', phrase`The program reports a lack of memory. ${adviseOnMemory(context)}`))
   const paths = firstFailure && adviseOnAbsolutePaths(firstFailure, plan.task.module, options.absoluteFiles)
-  const formats = firstFailure && adviseOnFormats(firstFailure.stderr)
-  const unsupported = firstFailure && adviseOnUnsupported(firstFailure.stderr)
-  for (const line of [paths, formats, unsupported]) if (line !== undefined) emit(note('advice', line))
+  if (paths !== undefined) emit(note('advice', paths))
   const hasRaised = firstFailure !== undefined && hasTraceback(firstFailure.stderr)
-  const answers = failures.filter((failure) => !hasRaised || failure !== 'exit code 1')
+  const answers = failed
+    .map(({ failure }) => failure)
+    .filter((failure) => !hasRaised || failure !== 'exit code 1')
   for (const line of suggestOkExitOption(answers, options.okExit)) emit(note('advice', line))
-  const { outputDir } = options
   if (outputDir !== undefined && failed.length > 0 && failed.length < ended.length && !options.retryFailed)
     emit(
       note(

@@ -105,8 +105,12 @@ export class Contents {
     this.#group('volunteers').add({ name, bytes: Buffer.byteLength(name) })
   }
 
-  addReceipts(count: number, bytes: number): void {
+  /** Only the receipts of the record's results count, as in its verification. A signed batch may have others too. */
+  countReceipts(count: number): void {
     this.#group('receipts').count += count
+  }
+
+  addReceiptBytes(bytes: number): void {
     this.#group('receipts').bytes += bytes
   }
 

@@ -302,7 +302,7 @@ class RecordWriter {
         if (v === 2) tallies.resumed.add(task, node)
       }
       if (!isPublic || agreeing.length === 0) continue
-      this.#generated.contents.addReceipts(receipts.length, document.byteLength)
+      this.#generated.contents.addReceiptBytes(document.byteLength)
       yield* this.#append({ type: 'receipts', document: asBuffer(document).toString('base64') })
     }
     return tallies
@@ -338,6 +338,7 @@ class RecordWriter {
         isResumed: tallies.resumed.of(index) > 0 || undefined,
       }
     }
+    this.#generated.contents.countReceipts(line.result?.receipts ?? 0)
     const text = isPublished ? undefined : await this.#calls.formatExcerpt(part, index)
     const excerpt = text && (yield* this.files.content('output', digestOf(text), await splitText(text)))
     line.excerpt = excerpt?.content

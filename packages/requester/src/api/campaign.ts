@@ -70,6 +70,12 @@ export interface JobLabels {
 /** Each task's name, or null if a later campaign of the job has a task with that name, which replaces it. */
 export type TaskNames = readonly (string | null)[]
 
+/** Each task's input and parameters, and its position in the job's table of results. The requester only stores them. */
+export interface TaskRows {
+  readonly parameters: string[]
+  readonly rows: { position: number; input: string | null; cells: string[] }[]
+}
+
 /** A change to what is recorded about a campaign. Omitted fields and labels stay as they are. */
 export interface CampaignAnnotation {
   readonly job?: JobLabels
@@ -208,6 +214,7 @@ export interface CampaignRequest extends Omit<CampaignSpec, 'inputs' | 'module'>
    * campaign's id and ignores the other fields, also after a restart. The key is never sent to volunteers.
    */
   readonly idempotencyKey?: string
+  readonly taskRows?: TaskRows
   readonly taskNames?: TaskNames
   readonly calls?: CampaignCalls
 }
@@ -297,6 +304,7 @@ export interface CampaignReport extends QueueEntry {
   readonly engines: EnginePolicy
   /** `checked`: the requester's checker decides. */
   readonly assurance: AssuranceMode | 'checked'
+  readonly resources: TaskResources
   /** Absent if the campaign has no referee. */
   readonly confidence?: VerificationStats
   readonly tasks: readonly TaskReport[]

@@ -13,6 +13,7 @@ import type {
   CampaignSummary,
   TaskNames,
   TaskOverview,
+  TaskRows,
 } from './campaign.ts'
 import type { CampaignEvidence } from './evidence.ts'
 import type { RequesterHistory } from './history.ts'
@@ -97,6 +98,7 @@ export interface Requester extends Startable {
   copy(id: CampaignId, job?: string): Promise<CampaignId>
   /** Undefined if the campaign was submitted without names. */
   taskNames(id: CampaignId): TaskNames | undefined
+  taskRows(id: CampaignId): TaskRows | undefined
   /** The nonzero exit codes of the campaign's WASI programs, by output. */
   exitCodes(id: CampaignId): ReadonlyMap<Digest, number>
   /**

@@ -1,6 +1,6 @@
 import { BoundedMap, type CampaignId, type Digest, type Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
-import type { CampaignAnnotation, JobLabels, TaskNames, TaskOutcomes } from '../api.ts'
+import type { CampaignAnnotation, JobLabels, TaskNames, TaskOutcomes, TaskRows } from '../api.ts'
 import { failureToReport } from '../coordinator/leases/failures.ts'
 import type { CoordinatorState } from '../coordinator/state/state.ts'
 import type { TaskRecord } from '../coordinator/state/task.ts'
@@ -44,6 +44,17 @@ export class JobCatalog {
   taskNames(id: CampaignId): TaskNames | undefined {
     const names = this.#database.prepare('SELECT names FROM task_names WHERE campaign = ?').pluck().get(id)
     return names === undefined ? undefined : JSON.parse(names as string)
+  }
+
+  taskRows(id: CampaignId): TaskRows | undefined {
+    const rows = this.#database.prepare('SELECT content FROM task_rows WHERE campaign = ?').pluck().get(id)
+    return rows === undefined ? undefined : JSON.parse(rows as string)
+  }
+
+  addTaskRows(id: CampaignId, rows: TaskRows): void {
+    this.#database
+      .prepare('INSERT INTO task_rows (campaign, content) VALUES (?, ?)')
+      .run(id, JSON.stringify(rows))
   }
 
   exitCodes(id: CampaignId): Map<Digest, number> {

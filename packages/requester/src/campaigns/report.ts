@@ -114,6 +114,7 @@ export function buildCampaignOverview(
     f: state.config.f,
     engines: state.lowered?.engines ?? enginePolicyOf(signed.manifest),
     assurance: assuranceLevelOf(state.config) as CampaignOverview['assurance'],
+    resources: signed.manifest.resources,
     ...buildQueueEntry(state),
     ...(confidence && { confidence }),
     tasks: state.tasks.map((task, index) => buildTaskOverview(campaign, task, index)),

@@ -29,6 +29,7 @@ export async function storeCampaign(
       journal.append([{ campaign: id, records, outputs: [], files: [], documents: [], judgements: [] }])
     if (calls) journal.calls.add(id, calls)
     if (taskNames === undefined) return
+    if (request.taskRows) journal.catalog.addTaskRows(id, request.taskRows)
     journal.catalog.annotate(id, { taskNames })
     const names = new Set(taskNames)
     replaced = earlier.map((one) => one.id).filter((one) => journal.catalog.replaceTasks(one, names))

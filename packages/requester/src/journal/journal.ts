@@ -116,6 +116,7 @@ const CAMPAIGN_TABLES = Object.entries({
   exit_codes: 'digest',
   records: 'key',
   task_names: 'campaign',
+  task_rows: 'campaign',
 })
 /** Rows deleted per transaction. Deleted pages are overwritten, so a large one would need space that a full disk lacks. */
 const PURGE_ROWS = 100

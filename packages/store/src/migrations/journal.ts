@@ -190,4 +190,9 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
         WHERE key GLOB 'lease/*' AND json_type(value, '$.progress') = 'object';
     `,
   },
+  {
+    // Each task's input and parameters, for the table of results. Earlier campaigns have none.
+    version: 17,
+    sql: 'CREATE TABLE task_rows (campaign TEXT PRIMARY KEY, content TEXT NOT NULL) STRICT;',
+  },
 ]

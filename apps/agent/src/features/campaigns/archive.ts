@@ -1,48 +1,79 @@
+/** A job's results for the window: as an archive, as a table, and the beginning of one. */
 import { once } from 'node:events'
 import { Readable } from 'node:stream'
 import { findJobOfCampaign, type ResultPreviewView } from '@askee/client'
-import { AskeeError, type CampaignId } from '@askee/core'
-import type { CampaignOverview, Requester } from '@askee/requester'
-import { type OutputPart, sliceOutput } from '@askee/wasi'
+import type { CampaignId, Digest } from '@askee/core'
+import type { ResultFile, StoredPart } from '@askee/jobs/archive'
+import type { Requester } from '@askee/requester'
+import type { OutputPart } from '@askee/wasi'
 import { ZipFile } from 'yazl'
-import { openOutput, tryIndexProgramOutput } from './stored-output.ts'
+import { StreamedResponse } from '../../http/register-routes.ts'
+import { openOutput } from './stored-output.ts'
 
 const MAX_PREVIEW_FILES = 8
 const MAX_PREVIEW_BYTES = 16 * 1024
 
-/** Streams the results of a campaign's job as a ZIP archive, laid out like an output folder. */
-export function archiveJobResults(requester: Requester, id: CampaignId): Readable {
+export type ResultStore = Pick<
+  Requester,
+  'list' | 'output' | 'outputSize' | 'overview' | 'taskNames' | 'taskRows'
+>
+
+/** Reads the campaigns of a campaign's whole job. */
+export function readJobParts(requester: ResultStore, id: CampaignId): Promise<StoredPart[]> {
+  const { campaigns = [] } = findJobOfCampaign(requester.list([id]), id) ?? {}
+  return Array.fromAsync(campaigns, (campaign) => readPart(requester, campaign.id as CampaignId))
+}
+
+export async function readPart(requester: ResultStore, id: CampaignId): Promise<StoredPart> {
+  const { nameTasks } = await import('@askee/jobs')
+  const { job, tasks } = await requester.overview(id)
+  const campaign = { id, ...(job && { job }) }
+  return {
+    campaign,
+    format: job?.format ?? 'program',
+    ...nameTasks({ ...campaign, tasks: tasks.length }, requester.taskNames(id)),
+    rows: requester.taskRows(id),
+    tasks,
+    open: (digest) => openOutput(requester, id, digest as Digest),
+  }
+}
+
+/** Streams the results so far as a ZIP archive, laid out like an output folder. It fails if an output cannot be read. */
+export function archiveResults(parts: readonly StoredPart[]): StreamedResponse {
   const zip = new ZipFile()
   const stream = zip.outputStream as Readable
+  zip.on('error', (error: Error) => stream.destroy(error))
   const closed = new AbortController()
   stream.once('close', () => closed.abort())
   const fill = async (): Promise<void> => {
-    for (const part of findJobOfCampaign(requester.list([id]), id)?.campaigns ?? []) {
-      for await (const { path, read } of listFiles(
-        requester,
-        await requester.overview(part.id as CampaignId),
-      )) {
-        const content = Readable.from(read(), { objectMode: false })
-        // ZIP allows no name that starts like a Windows drive.
-        zip.addReadStream(content, path.replace(/^([a-z]):/i, '$1%3A'))
-        await once(content, 'end', { signal: closed.signal })
-      }
+    for await (const { path, read } of listFiles(parts)) {
+      const content = Readable.from(read(), { objectMode: false })
+      // ZIP allows no name that starts like a Windows drive, as the result of an input `a:1.csv` does.
+      zip.addReadStream(content, path.replace(/^([a-z]):/i, '$1%3A'), { mode: 0o100644 })
+      await once(content, 'end', { signal: closed.signal })
     }
     zip.end()
   }
   fill().catch((error: Error) => stream.destroy(error))
-  return stream
+  return new StreamedResponse('application/zip', stream)
+}
+
+/** Streams only the archive's table. */
+export async function tabulateResults(parts: readonly StoredPart[]): Promise<StreamedResponse> {
+  let last: ResultFile | undefined
+  for await (last of listFiles(parts));
+  return new StreamedResponse('text/csv', (last as ResultFile).read())
 }
 
 /** Returns the beginning of the files that one task has in the archive. A task without a result has none. */
 export async function previewResult(
-  requester: Requester,
+  requester: ResultStore,
   id: CampaignId,
   index: number,
 ): Promise<ResultPreviewView> {
-  const campaign = await requester.overview(id)
-  const tasks = campaign.tasks.filter((task) => task.index === index)
-  const all = await Array.fromAsync(listFiles(requester, { ...campaign, tasks }))
+  const part = await readPart(requester, id)
+  const names = new Map(part.names.entries().filter(([one]) => one === index))
+  const all = (await Array.fromAsync(listFiles([{ ...part, names }]))).slice(0, -1)
   const files = await Array.fromAsync(all.slice(0, MAX_PREVIEW_FILES), async (file) => {
     const head = await readHead(file)
     return { path: file.path, size: file.size, text: head.includes(0) ? null : head.toString() }
@@ -60,30 +91,7 @@ async function readHead(part: OutputPart): Promise<Buffer> {
   return head
 }
 
-async function* listFiles(
-  requester: Requester,
-  { id, job, tasks }: CampaignOverview,
-): AsyncGenerator<OutputPart & { readonly path: string }> {
-  const names = requester.taskNames(id)
-  for (const { index, result } of tasks) {
-    const name = names === undefined ? String(index) : names[index]
-    if (result === null || !name) continue
-    const source = await openOutput(requester, id, result.output)
-    if (source === undefined) throw new AskeeError('control/not-found', `the output of task ${index} is lost`)
-    const program = job?.format === 'task' ? undefined : await tryIndexProgramOutput(source)
-    const { stdout, stderr, files, exitCode } =
-      program !== undefined && (program.exitCode !== null || (result.trap !== null && program.hasContent))
-        ? program
-        : {
-            stdout: sliceOutput(source),
-            stderr: sliceOutput(source, 0, 0),
-            files: [],
-            exitCode: job?.format === 'program' ? null : 0,
-          }
-    const isSuccess = result.trap === null && [0, ...(job?.okExit ?? [])].some((code) => code === exitCode)
-    yield { path: isSuccess ? `${name}.out` : `${name}.failed/stdout`, ...stdout }
-    if (stderr.size > 0) yield { path: `${name}.err`, ...stderr }
-    for (const file of files)
-      yield { ...file, path: `${name}.${isSuccess ? '' : 'failed/'}files/${file.path}` }
-  }
+/** A volunteer's agent never loads the engine. */
+async function* listFiles(parts: readonly StoredPart[]): AsyncGenerator<ResultFile> {
+  yield* (await import('@askee/jobs/archive')).listResultFiles(parts)
 }

@@ -12,7 +12,7 @@ import { prepareTask } from '@askee/wasi'
 import type { Uses } from '../../http/components.ts'
 import { type RouteHandlers, StreamedResponse } from '../../http/register-routes.ts'
 import { listCampaignsWithTransfers } from '../../http/transfer-views.ts'
-import { archiveJobResults } from './archive.ts'
+import { archiveResults, readJobParts, tabulateResults } from './archive.ts'
 import { createHistoryHandlers } from './history.ts'
 import { streamCampaignJson, streamResultLines } from './results.ts'
 import { createRunHandlers } from './runs.ts'
@@ -117,6 +117,7 @@ export function createCampaignHandlers(
         ...(body.held !== undefined && { held: body.held }),
         ...(body.taskNames && { taskNames: body.taskNames }),
         ...(body.calls && { calls: body.calls }),
+        ...(body.taskRows && { taskRows: body.taskRows }),
         ...(body.admission && { admission: body.admission }),
         ...(body.job && { job: body.job }),
         ...(body.priority !== undefined && { priority: body.priority }),
@@ -141,9 +142,14 @@ export function createCampaignHandlers(
       throughput.forget(ids)
       await jobs.deleteWithCampaigns(new Set(ids))
     },
-    taskNames: ({ params }) => ({ names: requester.taskNames(requester.find(params.id))?.slice() }),
-    resultsArchive: ({ params }, reply) =>
-      reply.type('application/zip').send(archiveJobResults(requester, requester.find(params.id))),
+    taskNames: ({ params }) => {
+      const id = requester.find(params.id)
+      return { names: requester.taskNames(id), rows: requester.taskRows(id) }
+    },
+    resultsArchive: async ({ params }) =>
+      archiveResults(await readJobParts(requester, requester.find(params.id))),
+    resultsTable: async ({ params }) =>
+      tabulateResults(await readJobParts(requester, requester.find(params.id))),
     campaign: ({ params }) => streamCampaignJson(requester, requester.find(params.id)),
     wait: async ({ params, signal }) => {
       const id = requester.find(params.id)

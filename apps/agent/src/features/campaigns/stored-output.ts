@@ -1,6 +1,6 @@
-import { AskeeError, type CampaignId, type Digest, errorCode } from '@askee/core'
+import { AskeeError, type CampaignId, type Digest } from '@askee/core'
 import type { Requester } from '@askee/requester'
-import { indexProgramOutput, type OutputSource, type ProgramOutputIndex } from '@askee/wasi'
+import type { OutputSource } from '@askee/wasi'
 
 /** Opens an output for reading in ranges, because it can take a gibibyte. Returns undefined if it is missing or damaged. */
 export async function openOutput(
@@ -18,15 +18,5 @@ export async function openOutput(
       if (piece === undefined) throw new AskeeError('control/not-found', `the output ${digest} is lost`)
       return piece
     },
-  }
-}
-
-/** Returns undefined if the output is not that of a WASI program. */
-export async function tryIndexProgramOutput(source: OutputSource): Promise<ProgramOutputIndex | undefined> {
-  try {
-    return await indexProgramOutput(source)
-  } catch (error) {
-    if (errorCode(error) === 'wasi/output') return undefined
-    throw error
   }
 }

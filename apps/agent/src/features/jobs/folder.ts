@@ -5,7 +5,6 @@ import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import type { JobFileRole } from '@askee/client'
 import { AskeeError, assertDiskSpace, claimingDiskSpace, renameWithRetry, syncFiles } from '@askee/core'
-import { ZipFile } from 'yazl'
 
 /** File names that Windows treats specially: devices, alternate data streams, and names that it would trim. */
 const RESERVED_ON_WINDOWS =
@@ -82,20 +81,5 @@ export class JobFolder {
       .map(({ parentPath, name }) => relative(root, join(parentPath, name)).replaceAll(sep, '/'))
       .filter((path) => !path.startsWith(RUN_STATE))
       .sort()
-  }
-
-  /** A ZIP archive of the results and their table. The stream fails if a file cannot be read. */
-  async archive(table: Buffer): Promise<Readable> {
-    const zip = new ZipFile()
-    const stream = zip.outputStream as Readable
-    zip.on('error', (error: Error) => stream.destroy(error))
-    // The agent's files are private, and unzip would restore that mode.
-    const options = { mode: 0o100644 }
-    // ZIP allows no name that starts like a Windows drive, as the result of an input `a:1.csv` does.
-    for (const path of await this.list('results'))
-      zip.addFile(join(this.path, 'results', path), path.replace(/^([a-z]):/i, '$1%3A'), options)
-    zip.addBuffer(table, 'results.csv', options)
-    zip.end()
-    return stream
   }
 }

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { basename, join, sep } from 'node:path'
+import { basename, join, relative, sep } from 'node:path'
 import type { Readable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import {
@@ -10,15 +10,16 @@ import {
   type JobTrialRunView,
   type JobView,
   jobSettingsSchema,
+  type TaskRowsView,
   type Transport,
 } from '@askee/client'
 import { AskeeError, type CampaignId, errorText, type Logger, utf8 } from '@askee/core'
+import type { StoredPart } from '@askee/jobs/archive'
 import { RunRecord, type RunRecordEntry } from '@askee/jobs/record'
-import { formatResultsTable } from '@askee/jobs/table'
 import type { CampaignSummary, Requester } from '@askee/requester'
 import { writeDurably } from '@askee/store'
 import { z } from 'zod'
-import { readAnswerFile } from '../progress/answer.ts'
+import { type ResultStore, readPart } from '../campaigns/archive.ts'
 import { JobFolder } from './folder.ts'
 import { type JobRunOutcome, type JobRunRequest, runJob } from './run.ts'
 
@@ -43,7 +44,7 @@ type RestartOptions = { readonly retryFailed?: boolean }
 export interface JobComponents {
   /** Reaches the agent's handlers. */
   readonly transport: Transport
-  readonly requester: Pick<Requester, 'list' | 'cancel' | 'delete' | 'overview'>
+  readonly requester: ResultStore & Pick<Requester, 'cancel' | 'delete'>
   readonly logger: Logger
 }
 
@@ -84,16 +85,22 @@ export class DashboardJob {
 
   async summary(): Promise<JobSummaryView> {
     // The state is read first, so that a job that has ended is never reported with outdated counts.
-    const { log: _, isAborted: __, ...stored } = this.#stored
+    const { log: _, isAborted: __, ...state } = this.#stored
     const campaigns = [...(await this.#campaigns())]
-    const failures = Array.from(this.#record.entries.values(), ({ failure }) => failure)
+    const listed = this.#components.requester.list(campaigns).filter(({ id }) => campaigns.includes(id))
+    const stored = new Set<string>(listed.map(({ id }) => id))
+    const kept = [...this.#record.entries.values()].filter(
+      ({ campaign, failure }) => failure !== undefined && !stored.has(campaign),
+    )
+    const sum = (field: 'outputs' | 'succeeded'): number =>
+      listed.reduce((total, { outcomes }) => total + outcomes[field], 0)
     return {
       id: basename(this.folder.path),
-      ...stored,
+      ...state,
       campaigns,
-      tasks: failures.length,
-      collected: failures.filter((failure) => failure !== undefined).length,
-      failed: failures.filter((failure) => typeof failure === 'string').length,
+      tasks: this.#record.entries.size,
+      collected: sum('outputs') + kept.length,
+      failed: sum('outputs') - sum('succeeded') + kept.filter(({ failure }) => failure !== null).length,
     }
   }
 
@@ -131,27 +138,33 @@ export class DashboardJob {
     await this.restart()
   }
 
-  /** The table of `askee run`, with the answers. It is built on request, so that a job that runs or was ended has one too. */
-  async table(): Promise<Buffer> {
-    const aborted = new Map<string, string>()
-    for (const { id } of await this.#storedCampaigns())
-      for (const { index, failure, state } of (await this.#components.requester.overview(id)).tasks)
-        if (failure && state === 'undecidable') aborted.set(`${id} ${index}`, failure.message)
-    const rows = Array.from(this.#record.entries, ([name, entry]) => ({
-      job: { input: { path: this.#inputOf(entry) }, cells: [] },
-      name,
-      entry,
-      abortReason: aborted.get(`${entry.campaign} ${entry.index}`),
-    })).sort((a, b) => (a.name < b.name ? -1 : 1))
-    const answered = await Array.fromAsync(rows, async (row) => {
-      const output = join(this.folder.path, 'results', `${row.name}.out`)
-      return { ...row, answer: row.entry.failure === null ? await readAnswerFile(output) : undefined }
+  /** The job's results so far. The agent has them before the job's thread has collected them, and after it has been stopped. */
+  async parts(): Promise<StoredPart[]> {
+    const stored = new Set<string>((await this.#storedCampaigns()).map(({ id }) => id))
+    const { entries, campaigns } = this.#record
+    const outputDir = join(this.folder.path, 'results')
+    const byCampaign = Map.groupBy(entries, ([, { campaign }]) => campaign)
+    const ranks = new Map([...entries.keys()].sort().map((name, rank) => [name, rank]))
+    // Tasks that are not sent yet have no campaign. Those of a deleted campaign are only in the folder.
+    return Array.fromAsync([...campaigns, ''], async (id): Promise<StoredPart> => {
+      const own = byCampaign.get(id) ?? []
+      const part = stored.has(id)
+        ? await readPart(this.#components.requester, id as CampaignId)
+        : { campaign: { id }, format: 'program' as const, rows: undefined, outputDir, entries }
+      const names = new Map(own.map(([name, { index }], i) => [stored.has(id) ? index : i, name]))
+      return { ...part, names, isNamed: true, rows: part.rows ?? this.#describeInputs(names, ranks) }
     })
-    return formatResultsTable([], answered, undefined, join(this.folder.path, 'inputs'))
   }
 
-  async archive(): Promise<Readable> {
-    return this.folder.archive(await this.table())
+  /** The rows of tasks for which the agent has none. They come last, in the order of their names. */
+  #describeInputs(names: ReadonlyMap<number, string>, ranks: ReadonlyMap<string, number>): TaskRowsView {
+    const rows: TaskRowsView['rows'] = []
+    for (const [index, name] of names) {
+      const path = this.#inputOf(this.#record.entries.get(name))
+      const input = path && relative(join(this.folder.path, 'inputs'), path).replaceAll(sep, '/')
+      rows[index] = { position: ranks.size + (ranks.get(name) ?? 0), input, cells: [] }
+    }
+    return { parameters: [], rows }
   }
 
   async clear(role: JobFileRole): Promise<void> {
@@ -199,19 +212,6 @@ export class DashboardJob {
     await this.suspend()
     if (this.#stored.state === 'running') this.#save({ state: 'ended' })
     await this.#cancelCampaigns()
-    if (this.#record.campaigns.size === 0) return
-    // The run has stopped collecting, so it cannot learn which results the cancellation has withdrawn.
-    const { withdrawDoubtedResults } = await import('@askee/jobs/doubt')
-    const { requester } = this.#components
-    const ids = (await this.#storedCampaigns()).map(({ id }) => id)
-    const outputDir = join(this.folder.path, 'results')
-    const folder = { record: new RunRecord(outputDir), outputDir }
-    await withdrawDoubtedResults(
-      { overview: (id) => requester.overview(id as CampaignId) },
-      ids,
-      folder,
-      () => {},
-    )
   }
 
   async delete(): Promise<void> {

@@ -2,6 +2,7 @@ import { Readable } from 'node:stream'
 import type { jobRoutes } from '@askee/client'
 import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
+import { archiveResults, tabulateResults } from '../campaigns/archive.ts'
 
 export function createJobHandlers({ jobs }: Uses<'jobs'>): RouteHandlers<typeof jobRoutes> {
   return {
@@ -27,8 +28,7 @@ export function createJobHandlers({ jobs }: Uses<'jobs'>): RouteHandlers<typeof 
     },
     stopJob: async ({ params }) => void (await jobs.get(params.id).stop()),
     deleteJob: async ({ params }) => void (await jobs.delete(params.id)),
-    jobResults: async ({ params }, reply) =>
-      reply.type('application/zip').send(await jobs.get(params.id).archive()),
-    jobTable: async ({ params }, reply) => reply.type('text/csv').send(await jobs.get(params.id).table()),
+    jobResults: async ({ params }) => archiveResults(await jobs.get(params.id).parts()),
+    jobTable: async ({ params }) => tabulateResults(await jobs.get(params.id).parts()),
   }
 }

@@ -82,7 +82,12 @@ async function run(): Promise<boolean> {
     outputDir: join(folder, mesh === undefined ? 'trial' : 'results'),
   }
   // Tasks see each shared file at the relative path under which it was uploaded.
-  const job = await planJob(program, args, options, { emit, root: join(folder, 'shared'), usesStdio: false })
+  const job = await planJob(program, args, options, {
+    emit,
+    root: join(folder, 'shared'),
+    inputRoot: join(folder, 'inputs'),
+    usesStdio: false,
+  })
   if (mesh !== undefined) return runJobOnMesh(job, createClient(createThreadTransport(agent)))
   mayHaveTask = true
   return (await runJobLocally(job, stop.signal)) === 0

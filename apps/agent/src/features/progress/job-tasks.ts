@@ -1,7 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import {
   divideIntoSquares,
-  type FailureGroupView,
   JOB_TASK_STATES,
   type JobTaskState,
   type JobTasksQuery,
@@ -9,10 +8,12 @@ import {
   type JobTaskView,
 } from '@askee/client'
 import type { CampaignId } from '@askee/core'
+import type { JobHost } from '@askee/jobs'
 import type { CampaignSummary, Requester } from '@askee/requester'
 import { withTransfers } from '../../http/transfer-views.ts'
 import { toCampaignOverviewView } from '../../http/views.ts'
 import { readAnswer } from './answer.ts'
+import { groupFailures } from './failure-groups.ts'
 import type { ProgramErrorFinder } from './program-errors.ts'
 import { type NamesByIndex, type TaskTable, tabulateTasks } from './task-table.ts'
 import type { ThroughputLog } from './throughput.ts'
@@ -20,13 +21,13 @@ import type { ThroughputLog } from './throughput.ts'
 const MAX_SQUARES = 400
 /** A larger campaign is read again only when its summary changes, so a task may be shown as running a few seconds late. */
 const MAX_FRESH_TASKS = 10_000
-const MAX_FAILURE_GROUPS = 20
-const MAX_TASKS_PER_GROUP = 8
 /** The order of a file manager, in which 2 precedes 10. */
 const { compare: compareNames } = new Intl.Collator('en', { numeric: true })
 
 interface Part extends TaskTable {
   readonly id: CampaignId
+  /** Each task's place in the job's table, if the job has several campaigns and was sent with its rows. */
+  readonly places: readonly number[] | undefined
   readonly view: Omit<JobTasksView['campaigns'][number], 'throughput'>
   /** The campaign's summary as JSON, if the part may be reused until that changes. */
   readonly version: string | undefined
@@ -46,9 +47,10 @@ type JobTaskReader = (
 ) => Promise<JobTasksView>
 
 export function createJobTaskReader(
-  requester: Pick<Requester, 'overview' | 'taskNames' | 'transfers' | 'output' | 'outputSize'>,
+  requester: Pick<Requester, 'overview' | 'taskNames' | 'taskRows' | 'transfers' | 'output' | 'outputSize'>,
   throughput: Pick<ThroughputLog, 'of'>,
   findErrors: ProgramErrorFinder,
+  host: Pick<JobHost, 'invitations'>,
 ): JobTaskReader {
   /** The job that was read last. Reading a settled campaign from the journal can take seconds. */
   let cache = new Map<CampaignId, Part>()
@@ -62,7 +64,7 @@ export function createJobTaskReader(
     const read = async (summary: CampaignSummary): Promise<Part> => {
       const { id, ended, tasks } = summary
       const isReusable = names === undefined && (ended !== undefined || tasks > MAX_FRESH_TASKS)
-      const version = isReusable ? JSON.stringify(summary) : undefined
+      const version = isReusable ? JSON.stringify([summary, campaigns.length > 1]) : undefined
       const cached = cache.get(id)
       if (isReusable && cached !== undefined && cached.version === version) return cached
       // Each large campaign occupies the event loop for a moment.
@@ -70,16 +72,18 @@ export function createJobTaskReader(
       const overview = await requester.overview(id)
       const { credit: _credit, accused: _accused, ...view } = toCampaignOverviewView(overview)
       const table = tabulateTasks(overview.tasks, await findErrors(overview), namesOf(id))
-      return { ...table, id, view, version }
+      const rows = campaigns.length > 1 ? requester.taskRows(id)?.rows : undefined
+      return { ...table, id, view, version, places: rows?.map(({ position }) => position) }
     }
     const parts = await Array.fromAsync(campaigns, read)
     cache = new Map(parts.flatMap((part) => (part.version ? [[part.id, part]] : [])))
 
     const nameOf: NameOf = ({ id }, index) => namesOf(id)?.[index] ?? undefined
     const transfers = requester.transfers()
-    const runs = listRuns(parts)
+    const ordered = listPositions(parts)
+    const runs = listRuns(ordered)
     const picture = divideIntoSquares(runs, MAX_SQUARES)
-    const { matches, positions } = selectTasks(parts, query, picture.size, names && nameOf)
+    const { matches, positions } = selectTasks(ordered, query, picture.size, names && nameOf)
     const hasEnded = parts.every(({ view }) => view.state !== 'running')
     const describe = async ([part, index]: Position): Promise<JobTaskView> => {
       const state = part.states[index] as JobTaskState
@@ -103,22 +107,32 @@ export function createJobTaskReader(
       })),
       counts: countTasks(parts, runs),
       picture,
-      failures: groupFailures(parts, nameOf),
+      failures: await groupFailures(parts, nameOf, host),
       tasks: await Array.fromAsync(positions, describe),
       matches,
     }
   }
 }
 
+/** The tasks that were not replaced, in the order of the job's table. */
+function listPositions(parts: readonly Part[]): Position[] {
+  const list = (part: Part): Position[] =>
+    part.states.flatMap((state, index) => (state === null ? [] : [[part, index] as const]))
+  if (!parts.every(({ places }) => places)) return parts.flatMap(list)
+  const placeOf = ([part, index]: Position): number => part.places?.[index] ?? 0
+  return parts
+    .toReversed()
+    .flatMap(list)
+    .sort((a, b) => placeOf(a) - placeOf(b))
+}
+
 /** Consecutive tasks with the same state, as `[state, count]`. */
-function listRuns(parts: readonly Part[]): [JobTaskState, number][] {
+function listRuns(ordered: readonly Position[]): [JobTaskState, number][] {
   const runs: [JobTaskState, number][] = []
-  for (const { states } of parts) {
-    for (const state of states) {
-      const last = runs.at(-1)
-      if (last?.[0] === state) last[1]++
-      else if (state !== null) runs.push([state, 1])
-    }
+  for (const [{ states }, index] of ordered) {
+    const [state, last] = [states[index] as JobTaskState, runs.at(-1)]
+    if (last?.[0] === state) last[1]++
+    else runs.push([state, 1])
   }
   return runs
 }
@@ -145,45 +159,25 @@ function countTasks(parts: readonly Part[], runs: readonly [JobTaskState, number
 
 /** Failed tasks come first. @param nameOf sorts the tasks by name, unless there are too many to sort for each request */
 function selectTasks(
-  parts: readonly Part[],
+  ordered: readonly Position[],
   { filter, square, limit }: JobTasksQuery,
   squareSize: number,
   nameOf: NameOf | undefined,
 ): { matches: number; positions: Position[] } {
   const [failed, others]: [Position[], Position[]] = [[], []]
-  let [position, matches] = [0, 0]
-  for (const part of parts) {
-    part.states.forEach((state, index) => {
-      if (state === null) return
-      const own = Math.floor(position++ / squareSize)
-      if (square !== undefined && own !== square) return
-      const details = filter === 'corrected' ? part.details.get(index) : undefined
-      if (filter !== undefined && filter !== state && !details?.corrected && !details?.withdrawn) return
-      matches++
-      const list = state === 'failed' ? failed : others
-      if (list.length < limit || (nameOf && matches <= MAX_FRESH_TASKS)) list.push([part, index])
-    })
+  let matches = 0
+  const candidates =
+    square === undefined ? ordered : ordered.slice(square * squareSize, (square + 1) * squareSize)
+  for (const [part, index] of candidates) {
+    const state = part.states[index]
+    const details = filter === 'corrected' ? part.details.get(index) : undefined
+    if (filter !== undefined && filter !== state && !details?.corrected && !details?.withdrawn) continue
+    matches++
+    const list = state === 'failed' ? failed : others
+    if (list.length < limit || (nameOf && matches <= MAX_FRESH_TASKS)) list.push([part, index])
   }
   if (nameOf && matches <= MAX_FRESH_TASKS)
     for (const list of [failed, others])
       list.sort((a, b) => compareNames(nameOf(...a) ?? '', nameOf(...b) ?? ''))
   return { matches, positions: [...failed, ...others].slice(0, limit) }
-}
-
-function groupFailures(parts: readonly Part[], nameOf: NameOf): FailureGroupView[] {
-  const groups = new Map<string, FailureGroupView>()
-  for (const part of parts) {
-    for (const [index, { failure }] of part.details) {
-      if (failure === undefined) continue
-      const { cause, code, cpuTimeMs = 0, stderr } = failure
-      const isFinal = part.states[index] === 'failed'
-      const key = `${cause} ${code} ${isFinal}`
-      if (!groups.has(key) && groups.size === MAX_FAILURE_GROUPS) continue
-      const group = groups.get(key) ?? { cause, code, isFinal, count: 0, tasks: [] }
-      groups.set(key, group)
-      if (cpuTimeMs > (group.cpuTimeMs ?? 0)) group.cpuTimeMs = cpuTimeMs
-      if (group.count++ < MAX_TASKS_PER_GROUP) group.tasks.push({ index, name: nameOf(part, index), stderr })
-    }
-  }
-  return [...groups.values()]
 }

@@ -1,10 +1,10 @@
 import type { CampaignProgressView } from '@askee/client'
 import { BoundedMap, type Digest } from '@askee/core'
 import type { CampaignOverview, Requester } from '@askee/requester'
-import type { OutputSource } from '@askee/wasi'
-import { openOutput, tryIndexProgramOutput } from '../campaigns/stored-output.ts'
+import { type OutputSource, tryIndexProgramOutput } from '@askee/wasi'
+import { openOutput } from '../campaigns/stored-output.ts'
 
-const MAX_STDERR_BYTES = 2000
+const MAX_STDERR_BYTES = 4096
 /** How many samples of standard error are returned for each exit code or trap, and for a whole campaign. */
 const SAMPLES = 5
 const MAX_SAMPLES = 100

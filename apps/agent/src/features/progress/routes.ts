@@ -1,4 +1,10 @@
-import { findJobOfCampaign, type jobTaskRoutes, packTasks, type progressRoutes } from '@askee/client'
+import {
+  createClient,
+  findJobOfCampaign,
+  type jobTaskRoutes,
+  packTasks,
+  type progressRoutes,
+} from '@askee/client'
 import type { CampaignSummary } from '@askee/requester'
 import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
@@ -11,9 +17,14 @@ import { createProgramErrorFinder } from './program-errors.ts'
 export function createProgressHandlers(
   components: Uses<'jobs' | 'requester' | 'throughput' | 'worker'>,
 ): RouteHandlers<typeof progressRoutes & typeof jobTaskRoutes> {
-  const { jobs, requester, worker, throughput } = components
+  const { jobs, requester, worker, throughput, directRoutes } = components
   const findErrors = createProgramErrorFinder(requester)
-  const readTasks = createJobTaskReader(requester, throughput, findErrors)
+  const readTasks = createJobTaskReader(
+    requester,
+    throughput,
+    findErrors,
+    createClient(directRoutes.transport),
+  )
   const pick = (all: readonly CampaignSummary[], ids: readonly string[]): CampaignSummary[] => {
     const byId = new Map<string, CampaignSummary>(all.map((campaign) => [campaign.id, campaign]))
     return ids.flatMap((id) => byId.get(id) ?? [])

@@ -12,7 +12,6 @@ import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { buffer } from 'node:stream/consumers'
 import type { JobFileRole } from '@askee/client'
 import { RunRecord } from '@askee/jobs/record'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -113,25 +112,6 @@ describe('the trial run of a job', () => {
       expect(readdirSync(join(directory, 'cache'))).toEqual(['locks'])
       // This would wait for ever if the lock were still held.
       await ensureCachedFolder(name, async () => {})
-    },
-  )
-})
-
-describe('the results of a job', () => {
-  it('DSH-1 are archived without the private mode that they have in the agent', async () => {
-    mkdirSync(join(folder.path, 'results'), { recursive: true })
-    writeFileSync(join(folder.path, 'results', 'a.out'), 'result', { mode: 0o600 })
-    const archive = await buffer(await folder.archive(Buffer.alloc(0)))
-    // The mode is at offset 40 of an entry in the central directory.
-    expect(archive.readUInt16LE(archive.indexOf('PK\x01\x02') + 40).toString(8)).toBe('100644')
-  })
-
-  it.skipIf(process.platform === 'win32')(
-    'DSH-1 can be archived even if a file name starts like a Windows drive letter',
-    async () => {
-      mkdirSync(join(folder.path, 'results'), { recursive: true })
-      writeFileSync(join(folder.path, 'results', 'a:1.csv.out'), 'result')
-      expect((await buffer(await folder.archive(Buffer.alloc(0)))).includes('a%3A1.csv.out')).toBe(true)
     },
   )
 })

@@ -18,13 +18,12 @@ it.skipIf(process.platform === 'win32')(
         agent.requests.map(
           ({ idempotencyKey }) => ({ id: 'new', state: 'running', idempotencyKey }) as CampaignSummary,
         ),
-      overview: async () => ({ tasks: [] }) as never,
       delete: async () => {},
       cancel: async (id: string) => void cancelled.push(id),
     }
     const components = {
       transport: createSocketTransport(at('control.sock'), at('.')),
-      requester,
+      requester: requester as never,
       logger: silentLogger,
     }
     write('job/.keep', '')

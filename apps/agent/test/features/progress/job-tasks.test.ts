@@ -4,6 +4,7 @@ import { expect, it, vi } from 'vitest'
 import { createJobTaskReader } from '../../../src/features/progress/job-tasks.ts'
 import { createProgramErrorFinder } from '../../../src/features/progress/program-errors.ts'
 
+const RESOURCES = { fuel: 1000n, memoryBytes: 1 << 20, outputBytes: 1024, wallTime: 2000 }
 const PENDING = { state: 'pending', result: null }
 const accepted = (output: string, trap: string | null = null) => ({
   state: 'accepted',
@@ -18,12 +19,13 @@ const failing = (state: string, cpuTimeMs: number) => ({
 function jobOf(campaigns: object[][], about: { state?: string; names?: (string | null)[][] } = {}) {
   const { state = 'finished', names } = about
   const overview = vi.fn(async (id: string) => ({
-    ...{ id, state, volunteers: {}, accused: [], credit: new Map() },
+    ...{ id, state, purpose: 'tests', resources: RESOURCES, volunteers: {}, accused: [], credit: new Map() },
     tasks: campaigns[Number(id)]?.map((task, index) => ({ index, ...task })),
   }))
   const requester = {
     overview,
     taskNames: (id: string) => names?.[Number(id)],
+    taskRows: () => undefined,
     transfers: () => [],
     exitCodes: () => new Map([['exit 3', 3]]),
     outputSize: async (_: string, text: string) => Buffer.byteLength(text),
@@ -31,12 +33,22 @@ function jobOf(campaigns: object[][], about: { state?: string; names?: (string |
       Buffer.from(text).subarray(offset, offset + length),
   } as unknown as Requester
   const throughput = { of: () => ({ bucketMs: 1000, buckets: [] }) }
-  const reader = createJobTaskReader(requester, throughput, createProgramErrorFinder(requester))
+  const reader = createJobTaskReader(requester, throughput, createProgramErrorFinder(requester), {
+    invitations: async () => [],
+  })
   const summaries = campaigns.map(({ length }, id) => ({ id: `${id}`, tasks: length, accepted: 0 }))
   const read = (query: Partial<JobTasksQuery> = {}, ownNames?: Parameters<typeof reader>[2]) =>
     reader(summaries as unknown as CampaignSummary[], { limit: 10, ...query }, ownNames)
   return { read, summaries, overview }
 }
+
+it('CMP-26 gives each cause of a failure the advice of askee run, with the limits of the job', async () => {
+  const { failures } = await jobOf([[failing('undecidable', 2000), accepted('', 'output-too-large')]]).read()
+  expect(failures.map(({ advice }) => advice)).toEqual([
+    ['It had 2s of CPU time; to allow more: --time 1m.'],
+    ['output-too-large: it exceeded the output limit of 1 KiB. Allow more with --output-kb 1048576.'],
+  ])
+})
 
 it('DSH-1 gives each task its square and state, and groups the failures by cause', async () => {
   const tasks = [

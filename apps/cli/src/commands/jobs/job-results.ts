@@ -2,6 +2,8 @@
 import type { CampaignOverviewView, ControlClient } from '@askee/client'
 import { AskeeError, errorCode, errorText, shellQuote } from '@askee/core'
 import {
+  adviseOnFailedTasks,
+  arrangeTasks,
   collectCampaignResults,
   describeFailure,
   formatUndecidedReasons,
@@ -10,8 +12,13 @@ import {
   isCrash,
   isFunctionJob,
   type JobPart,
+  MAX_EXAMINED_FAILURES,
   type RunRecord,
+  readAdviceContext,
+  readStoredErrorTail,
+  STDERR_TAIL_BYTES,
   summarizeCalls,
+  withFlags,
   withOutcome,
 } from '@askee/jobs'
 import type { TaskReport } from '@askee/wasi'
@@ -33,6 +40,8 @@ export interface TaskEnding {
   /** Why the program failed, or null. */
   readonly error: string | null
   readonly preview: string
+  /** The end of a failed program's error output. Only the first failures have it. */
+  readonly stderr?: Uint8Array | undefined
   readonly report?: TaskReport | undefined
   /** Whether the task ran a function, and each call raised an exception. */
   readonly hasOnlyRaised?: boolean | undefined
@@ -66,6 +75,7 @@ export async function readEnding(
       return {
         error,
         preview: formatPreview(error === null ? stdout : lastLine),
+        stderr: error === null ? undefined : stderr.slice(-STDERR_TAIL_BYTES),
         report,
         ...summarizeCalls(files),
       }
@@ -79,11 +89,14 @@ export async function readEnding(
 export async function waitForPart(client: ControlClient, part: JobPart): Promise<EndedPart> {
   const { id, job } = part.campaign
   const endings = new Map<number, TaskEnding>()
+  let examined = 0
   await collectCampaignResults(
     client,
     id,
-    async ({ index, trap }, pieces) =>
-      void endings.set(index, await readEnding(part, job?.okExit, pieces, trap)),
+    async ({ index, trap }, pieces) => {
+      const { stderr, ...ending } = await readEnding(part, job?.okExit, pieces, trap)
+      endings.set(index, stderr && examined++ < MAX_EXAMINED_FAILURES ? { ...ending, stderr } : ending)
+    },
     { withdraw: (index) => void endings.delete(index) },
   )
   return { ...part, endings, view: await client.overview(id) }
@@ -94,9 +107,11 @@ export async function readFetchedPart(
   client: ControlClient,
   part: JobPart,
   record: RunRecord,
+  outputDir: string,
 ): Promise<EndedPart> {
   const { id, job } = part.campaign
   const endings = new Map<number, TaskEnding>()
+  let examined = 0
   for (const [name, { campaign, index, failure, written }] of record.entries) {
     const error = ignoreAcceptedExitCode(failure, job?.okExit)
     // A task of a Python function has an entry for each item, and has failed if any has.
@@ -104,6 +119,10 @@ export async function readFetchedPart(
       endings.set(index, {
         error,
         preview: `${name}.${error === null ? 'out' : 'failed'}`,
+        stderr:
+          error !== null && examined++ < MAX_EXAMINED_FAILURES
+            ? readStoredErrorTail(outputDir, name, STDERR_TAIL_BYTES)
+            : undefined,
         report: endings.get(index)?.report ?? written?.report,
       })
   }
@@ -129,12 +148,10 @@ export function toRow(name: string, error: string | null | undefined, preview = 
 }
 
 export function listTasks(parts: readonly EndedPart[]): ResultRow[] {
-  return parts.flatMap(({ names, endings, view }) =>
-    [...names].map(([index, name]) => {
-      const { error = view.tasks[index]?.failure?.message, preview } = endings.get(index) ?? {}
-      return toRow(name, error, preview)
-    }),
-  )
+  return arrangeTasks(parts).tasks.map(({ part: { endings, view }, index, name }) => {
+    const { error = view.tasks[index]?.failure?.message, preview } = endings.get(index) ?? {}
+    return toRow(name, error, preview)
+  })
 }
 
 export function toItemRow(item: ItemResult): ResultRow {
@@ -184,21 +201,33 @@ export function printTotals(
     )
 }
 
-export function printJobTable(
+export async function printJobTable(
+  client: ControlClient,
   id: string,
   parts: readonly EndedPart[],
   noun: 'task' | 'item',
   rows: readonly ResultRow[],
-): void {
+): Promise<void> {
   printRows(noun, rows)
-  for (const { view, names } of parts) {
+  const advice = new Set<string>()
+  for (const { view, names, endings } of parts) {
     const own = view.tasks.filter(({ index }) => names.has(index))
-    for (const line of formatUndecidedReasons(own, {}, (index) => escapeTerminalText(names.get(index) ?? '')))
+    const failed = own.flatMap(({ index, cpuTimeMs }) => {
+      const { error, stderr } = endings.get(index) ?? {}
+      return error ? [{ failure: error, cpuTimeMs, stderr }] : []
+    })
+    const needsAdvice = failed.length > 0 || own.some(({ failure }) => failure)
+    const context = needsAdvice ? await readAdviceContext(client, view) : {}
+    for (const one of adviseOnFailedTasks(failed, context)) advice.add(withFlags(one))
+    for (const line of formatUndecidedReasons(own, context, (index) =>
+      escapeTerminalText(names.get(index) ?? ''),
+    ))
       printToStdout(line)
     for (const { node, offence, task } of view.accused)
       printToStdout(`accused: ${node} (${offence}, ${task})`)
   }
   printTotals(id, shortId(id), noun, rows)
+  for (const line of advice) printNote(line)
 }
 
 /** Prints one stream of one task, without waiting for the job. @throws AskeeError `cli/no-data` if the task has no result */

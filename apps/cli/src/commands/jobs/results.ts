@@ -125,14 +125,14 @@ async function showJob(client: ControlClient, job: SelectedJob, options: Results
     : {}
   const ended = await reporting(
     Array.fromAsync(parts, (part) =>
-      record ? readFetchedPart(client, part, record) : waitForPart(client, part),
+      record && outputDir ? readFetchedPart(client, part, record, outputDir) : waitForPart(client, part),
     ),
   )
   notice.onEvent({ type: 'step-ended' })
   const rows = items?.map(toItemRow) ?? listTasksInOrder(ended)
   const { notes, confidence, qualify } = assessJob(ended, rows)
   if (options.json === true) await printJobJson(client, job, ended, qualify)
-  else printJobTable(job.id, ended, items ? 'item' : 'task', rows)
+  else await printJobTable(client, job.id, ended, items ? 'item' : 'task', rows)
   for (const { view } of ended)
     for (const line of [...formatLostWork(view.lost), ...formatRevisions(view)]) printNote(line)
   for (const line of [...notes, ...formatConfidence(confidence)]) printNote(line)

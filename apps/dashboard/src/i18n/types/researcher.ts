@@ -66,9 +66,6 @@ export type ResearcherMessages = MessagesOf<typeof english, {
       total: (tasks: number) => string
       tasks: (values: { all: number; more: number; names: string | number }) => string
       used: (time: string | number) => string
-      causes: {
-        engine: [string]
-      }
     }
     save: (results: number) => string
     notes: {
@@ -89,6 +86,7 @@ export type ResearcherMessages = MessagesOf<typeof english, {
     copying: (values: { all: number; position: number }) => string
     confirmDelete: (name: string | number) => string
     retry: (tasks: number) => string
+    sameName: (name: string | number) => string
   }
   volunteers: {
     warning: {
