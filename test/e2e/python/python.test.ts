@@ -183,7 +183,7 @@ tried("my-task/task.wasm", ["1"], kind="ml-training")
       'askee/no-inputs',
       'askee/which-kind',
     ])
-    expect(lines[0]).toContain('Start it with: askee agent')
+    expect(lines[0]).toMatch(/Start it with: askee agent.*name it with data=/)
     expect(lines[2]).toContain('clang --target=wasm32-wasi')
   })
 })

@@ -29,6 +29,7 @@ _RESTART_SECONDS = 300
 _POLL_SECONDS = 0.5
 #: A request may itself be what breaks the connection or the agent.
 _MAX_ATTEMPTS = 5
+_SOCKET_NAME = "control.sock"
 _GONE = ("client/cut", "client/unreachable")
 
 #: The sockets of the agents that have answered this process. Only those are waited for.
@@ -126,7 +127,7 @@ class Agent:
         """Warns if the agent falls silent during a request. That has no deadline, and continues when the agent does."""
         while not ended.wait(_PROBE_AFTER):
             if self.control not in _reported and (silence := self._probe()):
-                self._report(f"{silence}\nStill waiting for it.")
+                self._report(f"{silence}. Still waiting for it")
 
     def _report(self, text: str) -> None:
         if self.control not in _reported:
@@ -155,11 +156,14 @@ class Agent:
 
     def _diagnose(self) -> AskeeError | None:
         """Asks the command why the agent does not answer. Returns None if it answers, or if there is no command."""
+        words = ["status", "--json", f"--data={self.control.parent}"]
+        if self.control.name != _SOCKET_NAME:
+            words.append(f"--control={self.control}")
         with contextlib.suppress(AskeeError, OSError, ValueError, KeyError):
-            words = ["status", "--json", f"--data={self.control.parent}", f"--control={self.control}"]
-            printed = run_askee(words, folder=None).stdout
-            problem = json.loads(printed)["error"]
-            return AskeeError(problem["code"], problem["message"])
+            problem = json.loads(run_askee(words, folder=None).stdout)["error"]
+            # A script names its agent with keywords, and its errors have one line.
+            text = re.sub(r"with --(data|control) ?", r"with \1=", problem["message"])
+            return AskeeError(problem["code"], re.sub(r"\.?\n", ". ", text))
         return None
 
 
@@ -224,7 +228,7 @@ def control_socket(data: os.PathLike[str] | str | None, control: os.PathLike[str
     """Returns the path of the agent's socket. The arguments mean the same as `askee`'s --data and --control."""
     if control is not None:
         return local_path(control)
-    return (local_path(data) if data is not None else _default_data()) / "control.sock"
+    return (local_path(data) if data is not None else _default_data()) / _SOCKET_NAME
 
 
 def local_path(path: os.PathLike[str] | str) -> Path:
