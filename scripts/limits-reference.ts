@@ -56,13 +56,13 @@ function renderCampaigns(): string {
     (flag) => `| \`${flag}\` | ${optionDefault('run', flag)} | ${optionDefault('submit', flag)} |`,
   )
   const budget = `${count(DEFAULT_REFEREE_SHARE * 100)} %`
-  return `## Campaigns
+  return `## Jobs
 
 | what | maximum |
 | --- | --- |
 | module (the program) | ${size(ADMISSION_LIMITS.moduleBytes)} |
 | shared data | ${size(MAX_SHARED_BYTES)} in ${count(MAX_SHARED_FILES)} files |
-| tasks of a campaign | ${count(MAX_CAMPAIGN_TASKS)}; \`run\` divides more among several campaigns |
+| tasks in one part of a job | ${count(MAX_CAMPAIGN_TASKS)}; \`run\` divides more among several parts |
 | tasks of a run with a table or sweep | ${count(MAX_JOBS)} |
 | duration | ${duration(MAX_CAMPAIGN_DURATION)} |
 

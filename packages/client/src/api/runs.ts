@@ -264,6 +264,8 @@ export const runRoutes = {
     response: z.object({
       /** Oldest first. A task that was submitted without a name has its index as its name. */
       campaigns: z.array(z.object({ id: z.string(), job: jobLabelsSchema, names: taskNamesSchema })),
+      /** The names of the tasks in use, in the order of the job's table. */
+      order: z.array(z.string()),
       notes: z.array(phraseSchema),
     }),
   }),

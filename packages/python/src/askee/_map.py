@@ -88,11 +88,11 @@ def map(  # type: ignore[misc]
     :param max_workers: the maximum number of tasks into which a function's items are batched
     :param initializer: called with `initargs` once in each task, before its items
     :param name: the job's name for `askee jobs` and `askee.results`. It is never sent to volunteers
-    :param priority: from -100 to 100. Your campaigns with a higher priority run first
+    :param priority: from -100 to 100. Your jobs with a higher priority run first
     :param resume: whether to continue the job that an earlier run of the script has sent, and to send only the
         items that are new or have failed. False starts a new job
     :param idempotency_key: any text. A call with the same key, work and options, also in another process, follows
-        the first call's campaign instead of sending another. A function also needs `batch_size`
+        the first call's job instead of sending another. A function also needs `batch_size`
     :param admit: who may compute the job, and so read its code and data: `anyone`, `invited`, `approved` or
         `fleet`. Default: the project's setting
     :param invitation: the id of the invitation that supplies the purpose, the kind and the limits. Not needed
@@ -110,7 +110,7 @@ def map(  # type: ignore[misc]
     :param fuel: instruction limit of one run, such as 1e13. Default: so high that the time limit is reached
         first
     :param wall_seconds: the same as `time`, in seconds
-    :param deadline_minutes: the deadline for all runs together. Default: the campaign ends only when
+    :param deadline_minutes: the deadline for all runs together. Default: the job ends only when
         it makes no progress
     :param data: the agent's data directory, if it is not the default one
     :param host: `user@server`, to use that computer's agent over ssh. Default: `ASKEE_HOST`

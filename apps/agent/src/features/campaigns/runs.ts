@@ -53,7 +53,12 @@ export function createRunHandlers(
           names: names?.slice() ?? Array.from({ length: tasks }, (_, index) => String(index)),
         }
       })
-      return { campaigns, notes }
+      const { arrangeTasks, nameTasks } = await loadEngine()
+      const parts = campaigns.map(({ id, names }) => ({
+        ...nameTasks({ id, tasks: names.length }, names),
+        rows: requester.taskRows(requester.find(id)),
+      }))
+      return { campaigns, order: arrangeTasks(parts).tasks.map(({ name }) => name), notes }
     },
     runReport: async ({ params, query }) =>
       (await loadEngine()).reportToWaitingUser(client, await findRunning(params.id), query),

@@ -131,6 +131,8 @@ class FoundJob(TypedDict):
 
     #: Oldest first.
     campaigns: list[FoundCampaign]
+    #: The names of the tasks in use, in the order of the job's table.
+    order: list[str]
     notes: list[Phrase]
 
 

@@ -15,7 +15,7 @@ class Queued(abc.ABC):
         self._schedule({"held": False})
 
     def set_priority(self, priority: int) -> None:
-        """Sets the priority, from -100 to 100. Your campaigns with a higher priority run first."""
+        """Sets the priority, from -100 to 100. Your jobs with a higher priority run first."""
         self._schedule({"priority": priority})
 
     @abc.abstractmethod

@@ -83,7 +83,10 @@ def _read_job(agent: Agent, found: FoundJob, classes: Iterable[type]) -> StoredR
     for note in found["notes"]:
         logging.getLogger("askee").warning("%s", with_keywords(note))
     campaigns = found["campaigns"]
-    tasks = (task for campaign in campaigns for task in _read_tasks(agent, campaign))
+    tasks = [task for campaign in campaigns for task in _read_tasks(agent, campaign)]
+    places = {name: place for place, name in enumerate(found["order"])}
+    # Only the tasks of `askee run` move, so a later campaign's item still replaces an earlier one.
+    tasks.sort(key=lambda task: places[task[0]] if "outputDir" in task[2] else 0)
     ordered, has_warnings = _collect(tasks, classes)
     # The results are worth having without their figures.
     with contextlib.suppress(AskeeError):
