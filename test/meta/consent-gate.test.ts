@@ -32,7 +32,6 @@ const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, 
     {
       'packages/jobs/src/run/executor.ts': 'its definition',
       'packages/jobs/src/python/sandbox.ts': 'the analysis of the user’s own script',
-      'packages/jobs/src/comparison/observed-run.ts': 'a sample of the user’s own tasks',
       'packages/jobs/src/run/backtrace.ts': 'a task that has crashed in the user’s own local run',
     },
   ],

@@ -1,7 +1,14 @@
 import { chmodSync, existsSync, mkdirSync } from 'node:fs'
 import { createControlClient } from '@askee/client'
 import { concat, utf8 } from '@askee/core'
-import { DEFAULT_RUN_OPTIONS, type JobEvent, planJob, type RunOptions, runJobOnMesh } from '@askee/jobs'
+import {
+  DEFAULT_RUN_OPTIONS,
+  type JobEvent,
+  planJob,
+  type RunOptions,
+  runJobLocally,
+  runJobOnMesh,
+} from '@askee/jobs'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { compileForWasi } from '../../../packages/wasi/test/programs/compile.ts'
 import { encodeOutputRecord, encodeProgramOutput } from './mock-agent.ts'
@@ -45,7 +52,9 @@ async function createStudy(files: Record<string, string>, findings: (folder: str
     }
     const context = { emit, root: at('study'), usesStdio: false }
     const job = await planJob(program, args, { ...DEFAULT_RUN_OPTIONS, ...settings, ...options }, context)
-    const isSuccess = await runJobOnMesh(job, createControlClient(at('control.sock')))
+    const isSuccess = options.all
+      ? (await runJobLocally(job)) === 0
+      : await runJobOnMesh(job, createControlClient(at('control.sock')))
     return { isSuccess, text: notices.join('\n') }
   }
   return { ...study, run }
@@ -210,22 +219,22 @@ it.skipIf(process.platform === 'win32')(
 const program = compileForWasi('environment.c')
 
 it.runIf(program && process.platform !== 'win32')(
-  'WSM-12 an observed run names the file that a compiled program lacks',
+  'WSM-12 names the file that any task of a compiled program lacks',
   async () => {
-    const { run, write } = await createStudy({ 'study/5': '7' }, () => [])
+    const { run, write } = await createStudy({ 'study/2': '7' }, () => [])
     write('study/p.wasm', program as Uint8Array)
-    const { text } = await run({ compare: 'warn' }, 'p.wasm', ['cat', './{n}'])
-    expect(text).toContain('warning: n=5 looked for 5, which exists on this computer but was not sent')
+    const { text } = await run({ all: true }, 'p.wasm', ['cat', './{n}'])
+    expect(text).toContain('warning: n=2 looked for 2, which exists on this computer but was not sent')
   },
 )
 
 it.runIf(program && process.platform !== 'win32')(
-  'WSM-12 a compiled program does not lack what it goes on to create, even if its observed run ends early',
+  'WSM-12 a compiled program does not lack what it goes on to create, even if it traps',
   async () => {
     const { run, write } = await createStudy({ 'study/log': '1', 'study/plots/a': '2' }, () => [])
     write('study/p.wasm', program as Uint8Array)
     // The unknown word makes the program trap, which like a lack of fuel returns no files.
     const words = 'exists log put log exists plots mkdir plots trap{n}'.split(' ')
-    expect((await run({ compare: 'warn' }, 'p.wasm', words)).text).not.toContain('looked for')
+    expect((await run({ all: true }, 'p.wasm', words)).text).not.toContain('looked for')
   },
 )

@@ -1,14 +1,24 @@
-/** The adapter for observed runs. It is the usual one, except that five functions also report what the program does. */
+/** The entry point of the adapter. It wraps the functions whose calls an observed program reports. */
+import { run_described } from './adapter'
 import { clock_time_get as readClock } from './clock'
 import { getInode } from './descriptors'
 import { NOENT, OK } from './errno'
 import { fd_readdir as readDirectory } from './files'
-import { O_CREATE, path_create_directory as createDirectory, path_filestat_get as statPath, path_open as openPath } from './paths'
-import { LISTED, MADE, MISSED, reportDate, reportPath } from './report'
+import {
+  O_CREATE, path_create_directory as createDirectory, path_filestat_get as statPath, path_open as openPath,
+  path_rename as renamePath,
+} from './paths'
+import { enableReport, LISTED, MADE, MISSED, reportDate, reportPath } from './report'
 
 export * from './adapter'
 
 const REALTIME_CLOCK: i32 = 0
+
+/** Like `run_described`, and the output also has the report. */
+export function run_observed(): void {
+  enableReport()
+  run_described()
+}
 
 export function clock_time_get(clock: i32, precision: u64, result: u32): i32 {
   if (clock == REALTIME_CLOCK) reportDate()
@@ -30,6 +40,12 @@ export function path_create_directory(from: i32, path: u32, length: u32): i32 {
 export function path_filestat_get(from: i32, lookup: i32, path: u32, length: u32, result: u32): i32 {
   const error = statPath(from, lookup, path, length, result)
   if (error == NOENT) reportPath(MISSED, getInode(from), path, length)
+  return error
+}
+
+export function path_rename(from: i32, path: u32, length: u32, to: i32, newPath: u32, newLength: u32): i32 {
+  const error = renamePath(from, path, length, to, newPath, newLength)
+  if (error == OK) reportPath(MADE, getInode(to), newPath, newLength)
   return error
 }
 

@@ -1,9 +1,12 @@
 /**
  * Reports the paths that a program misses or creates, the folders that it lists, and that it reads the date: see src/report.ts. Each
- * finding is written at once, so a trap loses none. That costs fuel, so only observed.ts uses this code.
+ * finding is written at once, so a trap loses none.
  */
-import { ENTRY_NAME, ENTRY_NAME_LENGTH, entryInParent, parentDirectory } from './directory'
+import {
+  addEntry, ENTRY_NAME, ENTRY_NAME_LENGTH, entryInParent, findLoadedEntry, nameBuffer, parentDirectory, removeEntry, setName,
+} from './directory'
 import { getField, heapBase } from './memory'
+import { createInode, IN_MEMORY, retainInode, TYPE_DIRECTORY, TYPE_FILE } from './nodes'
 import { beginEmptyFile, writeNumber } from './output'
 import { SLASH } from './resolve'
 
@@ -18,25 +21,49 @@ const DATE: u64 = 0x6574_6164 // "date"
 const FOLDER_START: u64 = 0x2d_6565_6b73_612e // ".askee-"
 const FOLDER_END: u64 = 0x2f_7472_6f70_6572 // "report/"
 
+let isEnabled: bool = false
 let findings: u32 = 0
+/** A directory outside the file system, with an entry for each reported path, and the inode of those entries. */
+let reported: u32 = 0
+let marker: u32 = 0
 let hasReadDate: bool = false
 
+export function enableReport(): void {
+  isEnabled = true
+}
+
 export function reportDate(): void {
-  if (!hasReadDate) beginFinding(DATE, 0)
+  if (isEnabled && !hasReadDate) beginFinding(DATE, 0)
   hasReadDate = true
 }
 
-/** Reports a path that starts at a directory. It is written from the root. */
+/** Reports a path that starts at a directory, once. A created path is reported only to cancel an earlier miss. */
 export function reportPath(kind: u64, directory: u32, path: u32, length: u32): void {
+  if (!isEnabled || findings == (kind == MADE ? 0 : MAX_FINDINGS)) return
   let total = length + 1
   for (let at = directory; entryInParent(at) != 0; at = parentDirectory(at))
     total += getField(entryInParent(at), ENTRY_NAME_LENGTH) + 1
-  // A created path only cancels an earlier miss, so it is reported beyond the limit too.
-  if (total > MAX_PATH_BYTES || findings == (kind == MADE ? 0 : MAX_FINDINGS)) return
-  if (kind != MADE) findings++
+  if (total > MAX_PATH_BYTES) return
+  memory.copy(copyDirectoryPath(directory), path, length)
+  setName(heapBase + nameBuffer, total)
+  const entry = reported == 0 ? 0 : findLoadedEntry(reported)
+  if ((entry != 0) != (kind == MADE)) return
+  if (kind == MADE) removeEntry(entry)
+  else rememberPath()
   beginFinding(kind, 2 * total)
-  writeDirectory(directory)
-  writeHex(path, length)
+  for (let at: u32 = 0; at < total; at++) writeHexByte(load<u8>(heapBase + nameBuffer + at))
+}
+
+/** Counts the path in `nameBuffer` as reported. Without memory for that, it is reported again the next time. */
+function rememberPath(): void {
+  findings++
+  if (marker == 0) {
+    marker = createInode(TYPE_FILE, IN_MEMORY)
+    if (marker == 0) return
+    retainInode(marker)
+    reported = createInode(TYPE_DIRECTORY, IN_MEMORY)
+  }
+  if (reported != 0) addEntry(reported, marker, 0)
 }
 
 function beginFinding(kind: u64, moreBytes: u32): void {
@@ -54,18 +81,17 @@ function writeText(text: u64): void {
   for (let rest = text; rest != 0; rest >>= 8) writeNumber(<u32>rest, 1)
 }
 
-/** Writes a directory's path, with a slash at both ends. */
-function writeDirectory(directory: u32): void {
+/** Copies a directory's path to `nameBuffer`, with a slash at both ends. Returns the address after it. */
+function copyDirectoryPath(directory: u32): u32 {
   const entry = entryInParent(directory)
+  let end = heapBase + nameBuffer
   if (entry != 0) {
-    writeDirectory(parentDirectory(directory))
-    writeHex(heapBase + entry + ENTRY_NAME, getField(entry, ENTRY_NAME_LENGTH))
+    end = copyDirectoryPath(parentDirectory(directory))
+    memory.copy(end, heapBase + entry + ENTRY_NAME, getField(entry, ENTRY_NAME_LENGTH))
+    end += getField(entry, ENTRY_NAME_LENGTH)
   }
-  writeHexByte(SLASH)
-}
-
-function writeHex(address: u32, length: u32): void {
-  for (let at: u32 = 0; at < length; at++) writeHexByte(load<u8>(address + at))
+  store<u8>(end, SLASH)
+  return end + 1
 }
 
 function writeHexByte(byte: u32): void {

@@ -6,12 +6,8 @@ import { fileURLToPath } from 'node:url'
 export const PACKAGE_FOLDER: string = fileURLToPath(new URL('..', import.meta.url))
 /** Folder of the compiled adapters, checked in so that a build with unchanged sources needs no compiler. */
 export const COMPILED_FOLDER: string = join(PACKAGE_FOLDER, 'compiled')
-/** The builds of the adapter by file name, each with its entry file and whether it supports shared files. */
-const BUILDS = {
-  'adapter.wasm': { entry: 'adapter.ts', shared: 0 },
-  'adapter-shared.wasm': { entry: 'adapter.ts', shared: 1 },
-  'adapter-observed.wasm': { entry: 'observed.ts', shared: 1 },
-}
+/** The builds of the adapter by file name, and whether each supports shared files. */
+const BUILDS = { 'adapter.wasm': 0, 'adapter-shared.wasm': 1 }
 export const ADAPTER_FILES: readonly string[] = Object.keys(BUILDS)
 /** File with the digest of the sources from which the adapter was compiled. */
 export const SOURCE_DIGEST_PATH: string = join(PACKAGE_FOLDER, 'compiled/sources.sha256')
@@ -32,8 +28,8 @@ const OPTIONS = [
 export async function compileAdapters(folder: string): Promise<void> {
   // Imported lazily, because loading it takes a second.
   const { main } = await import('assemblyscript/asc')
-  for (const [name, { entry, shared }] of Object.entries(BUILDS)) {
-    const files = [`assembly/${entry}`, '--outFile', relative(PACKAGE_FOLDER, join(folder, name))]
+  for (const [name, shared] of Object.entries(BUILDS)) {
+    const files = ['assembly/observed.ts', '--outFile', relative(PACKAGE_FOLDER, join(folder, name))]
     const { error, stderr } = await main([
       ...files,
       ...OPTIONS,

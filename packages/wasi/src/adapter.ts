@@ -29,8 +29,8 @@ const PYTHON_INITIAL_BYTES = 128 * 1024 * 1024
  */
 export type InputFormat = 'plain' | 'described'
 
-/** `shared` mounts shared files. `observed` does so too, and reports what the program does. */
-export type AdapterBuild = 'basic' | 'shared' | 'observed'
+/** `shared` mounts shared files. */
+type AdapterBuild = 'basic' | 'shared'
 
 const STACK_WARNING =
   'The stack of this program may have only 64 KiB. Larger local variables or deep recursion would overwrite its other data and give wrong ' +
@@ -39,12 +39,13 @@ const STACK_WARNING =
 /**
  * Links the WASI adapter into a program. Returns the module and warnings about possible run-time problems.
  *
+ * @param input `observed` is `described` with a report
  * @throws AskeeError `wasm/*`; `wasi/not-built`
  */
 export async function linkAdapter(
   program: Uint8Array,
   memoryBytes: number,
-  input: InputFormat,
+  input: InputFormat | 'observed',
   build: AdapterBuild,
   initialBytes?: number,
 ): Promise<{ module: Uint8Array; warnings: readonly string[] }> {
@@ -87,7 +88,6 @@ async function loadAdapter(build: AdapterBuild): Promise<Uint8Array> {
   const url = {
     basic: new URL('../build/adapter.wasm', import.meta.url),
     shared: new URL('../build/adapter-shared.wasm', import.meta.url),
-    observed: new URL('../build/adapter-observed.wasm', import.meta.url),
   }[build]
   try {
     return new Uint8Array(await readFile(url))

@@ -27,7 +27,7 @@ export interface PrepareOptions {
   readonly input?: InputFormat
   /** Whether a WASI program mounts the campaign's shared files (`computeImageLayout`). Older nodes reject such tasks. */
   readonly shared?: boolean
-  /** Whether a WASI program with `described` input reports what it does, in `ProgramOutput.report`. That takes more fuel. */
+  /** Whether a WASI program with `described` input reports what it does, in `ProgramOutput.report`. */
   readonly isObserved?: boolean
   /** `deep` gives eight times the default stack budget, which WASI programs always get. Older nodes reject such tasks. */
   readonly stack?: 'usual' | 'deep'
@@ -48,8 +48,6 @@ export interface PreparedTask {
   readonly kind: 'program' | 'task'
   /** Socket functions that the program imports. They always fail, because tasks have no network. */
   readonly networkFunctions: readonly string[]
-  /** Whether the program imports a function that finds a file, lists a folder or reads a clock. */
-  readonly mayHaveFindings?: boolean
   /** Ways in which the task may give wrong results, each with a remedy. Show them to the user. */
   readonly warnings: readonly string[]
 }
@@ -75,11 +73,12 @@ export async function prepareTask(
   const survey = surveyModule(bytes)
   const reasons = reasonsToRefuse(survey)
   const isProgram = survey.imports.some(({ module }) => module === WASI_IMPORT_MODULE_NAME)
-  const build = isObserved ? 'observed' : shared ? 'shared' : 'basic'
+  const build = shared ? 'shared' : 'basic'
+  const format = isObserved && input === 'described' ? 'observed' : input
   try {
     const limits = { maxMemoryBytes: memoryBytes }
     const linked = isProgram
-      ? await linkAdapter(bytes, memoryBytes, input, build, initialMemoryBytes)
+      ? await linkAdapter(bytes, memoryBytes, format, build, initialMemoryBytes)
       : undefined
     let module = linked?.module ?? withMemoryMaximum(lowerIfNeeded(bytes), memoryBytes)
     let admission = isKnownAdmissible ? checkInterface(module, memoryBytes) : checkAdmissible(module, limits)
@@ -90,8 +89,7 @@ export async function prepareTask(
     const networkFunctions = survey.imports.map(({ name }) => name).filter((name) => /^sock_/.test(name))
     const kind = isProgram ? 'program' : 'task'
     const warnings = linked?.warnings ?? []
-    const mayHaveFindings = survey.imports.some(({ name }) => OBSERVED_FUNCTIONS.includes(name))
-    return { module, source: digestOf(bytes), admission, kind, networkFunctions, mayHaveFindings, warnings }
+    return { module, source: digestOf(bytes), admission, kind, networkFunctions, warnings }
   } catch (error) {
     throw explained(error, reasons)
   }
@@ -114,7 +112,6 @@ export function resizePythonTask(
   }
 }
 
-const OBSERVED_FUNCTIONS = ['clock_time_get', 'fd_readdir', 'path_filestat_get', 'path_open']
 const LOWERABLE: readonly string[] = ['wasm/exceptions', 'wasm/reference-types', 'wasm/extended-const']
 
 /**

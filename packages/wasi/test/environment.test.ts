@@ -142,12 +142,13 @@ describe.skipIf(program === undefined)('the WASI adapter with shared files', () 
   })
 })
 
-describe.skipIf(program === undefined)('the adapter for observed runs', () => {
+describe.skipIf(program === undefined)('an observed program', () => {
   const input = { files: [{ path: 'ref/a', bytes: utf8('1') }] }
 
   it.for([
     ['cat ref/a put b timer', undefined],
     ['cat größe/b exists ref/c cat größe/b', { missed: ['/größe/b', '/ref/c'] }],
+    ['exists b put b exists c put d rename d c', {}],
     ['ls ref ls .', { listed: ['/ref/', '/'] }],
     ['date date', { readDate: 'yes' }],
   ] as const)('WSM-12 reports the findings of "%s", and changes no output', async ([command, expected]) => {
@@ -155,6 +156,11 @@ describe.skipIf(program === undefined)('the adapter for observed runs', () => {
     const usual = await run(command, input)
     expect([report, usual.report]).toEqual([expected, undefined])
     expect(usual).toMatchObject(observed)
+  })
+
+  it('WSM-12 reports a path after any number of searches for another', async () => {
+    const { report } = await run(`${'exists a '.repeat(10_001)}cat b`, {}, undefined, true)
+    expect(report?.missed).toEqual(['/a', '/b'])
   })
 
   it('WSM-12 limits the number and the length of reported paths', async () => {

@@ -28,7 +28,6 @@ import {
   runNatively,
   TOO_LARGE,
 } from './native-run.ts'
-import { type ObservedProgram, observeTasks } from './observed-run.ts'
 import { SAMPLING, WITHOUT_FMA } from './rules.ts'
 
 const MAX_COPIED_BYTES = 512 * MIB
@@ -77,24 +76,10 @@ export class NativeCheck implements AsyncDisposable {
       )
   }
 
-  /** Starts the native runs of the first, the last and the middle task, and for a compiled program their observed runs. */
-  start(
-    tasks: readonly JobDefinition[],
-    program: ObservedProgram,
-    nameOf: (task: JobDefinition) => string,
-  ): void {
+  /** Starts the native runs of the first, the last and the middle task. */
+  start(tasks: readonly JobDefinition[]): void {
     const positions = SAMPLING.positions.map((at) => Math.round(at * (tasks.length - 1)))
     const sample = [...new Set(positions)].flatMap((at) => tasks[at] ?? [])
-    if (this.#job.options.compare && !this.#job.source.isInterpreter) {
-      this.#enqueue(async (signal) => {
-        try {
-          for await (const [task, observation] of observeTasks(this.#job, program, sample, signal))
-            this.reports.add(task, nameOf(task), observation)
-        } catch {
-          // The remaining tasks count as not checked.
-        }
-      })
-    }
     if (this.#executable === undefined) return
     const verdict: Verdict = { type: 'unknown', reason: 'the task has no result' }
     for (const task of sample) this.#samples.set(task, { native: '', verdict })

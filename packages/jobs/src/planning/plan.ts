@@ -53,6 +53,8 @@ export interface PlannedJob {
   readonly runtimeBytes?: number
   /** Whether the tasks report the paths that they missed, and whether they read the date. */
   readonly isObserved?: boolean
+  /** Whether the tasks run a Python script with the stand-ins. */
+  readonly isPythonScript?: boolean
   readonly invocation: TaskCommandBuilder
   /** The input and parameter values of each task. */
   readonly definitions: readonly JobDefinition[]
@@ -120,14 +122,15 @@ export async function planJob(
     [options.files, options.absoluteFiles, options.env, options.return].every((one) => one === undefined) &&
     parameters.length === 0
   const source = { path: started.module, module, isPlain, isInterpreter: started.code.length > 0 }
-  const isObserved = hasStandIns(started.library)
+  const isPythonScript = hasStandIns(started.library)
   const moved = listMovedFiles(common, context.root)
-  if (!isObserved) warnAboutShadowedFile(moved, context)
-  const aliases = isObserved ? createAliasFiles(common.files, started.code, moved) : []
+  if (!isPythonScript) warnAboutShadowedFile(moved, context)
+  const aliases = isPythonScript ? createAliasFiles(common.files, started.code, moved) : []
   const whole = {
     program,
     source,
-    isObserved,
+    isObserved: isPythonScript || !source.isInterpreter,
+    isPythonScript,
     shared: await common.image(undefined, aliases),
     keyedShared: await createKeyedImage(common, started),
     packages: started.packages,

@@ -38,8 +38,7 @@ const MAX_RESENT_SHARED_BYTES = 256 * 1024 * 1024
 
 type TaskPlan = Pick<CampaignPlan, 'task' | 'checker' | 'shared' | 'keyedShared'> & {
   readonly options: RunOptions
-  /** Only Python scripts are observed. */
-  readonly isObserved?: boolean | undefined
+  readonly isPythonScript?: boolean | undefined
 }
 
 /** One task of a run. While its `digest` is empty, so are `sourceDigest` and `key`. */
@@ -120,7 +119,7 @@ export async function buildPlannedTasks(
   )
   migrateTaskKeys(record, tasks, { options: plan.options, invocation, encode, image, hash })
   const hasNarrowIntegers = (entry: RunRecordEntry): boolean =>
-    plan.isObserved === true && predatesWideIntegers(entry)
+    plan.isPythonScript === true && predatesWideIntegers(entry)
   if (outputDir === undefined) {
     const names = nameWithoutFolder(jobs)
     return tasks.map((task, i) => ({ ...task, hasNarrowIntegers, source: '', name: names[i] ?? '' }))

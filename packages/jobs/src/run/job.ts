@@ -27,13 +27,23 @@ export async function runJobLocally(job: PlannedJob, signal?: AbortSignal): Prom
   await using nativeCheck = new NativeCheck(job)
   const { runLocally } = await import('./local.ts')
   const prepared = await prepare(job, job.options, await resolveLimits(job.options))
-  const { shared, keyedShared, isObserved, omitted = [] } = job
+  const { shared, keyedShared, isObserved, isPythonScript, omitted = [] } = job
   const prepareWhole = usesSmallRuntime(omitted)
     ? async () => (await prepare({ ...job, omitted: [] }, job.options, prepared.limits)).task
     : undefined
   const compiled = isDefaultRuntime(job.source.path) ? undefined : job.source.module
   const exitCode = await runLocally(
-    { ...prepared, prepareWhole, compiled, nativeCheck, shared, keyedShared, isObserved, signal },
+    {
+      ...prepared,
+      prepareWhole,
+      compiled,
+      nativeCheck,
+      shared,
+      keyedShared,
+      isObserved,
+      isPythonScript,
+      signal,
+    },
     job.invocation,
     job.definitions,
     job.context,
@@ -74,6 +84,7 @@ export async function runJobOnMesh(job: PlannedJob, client: JobHost): Promise<bo
     keyedShared: job.keyedShared,
     libraryBytes: job.runtimeBytes && job.runtimeBytes - job.source.module.byteLength,
     isObserved: job.isObserved,
+    isPythonScript: job.isPythonScript,
     work,
     checker,
     areCeilings: true,
@@ -132,9 +143,11 @@ async function prepare(
   const isShared = shared !== undefined
   const isChecked = selectAssuranceLevel(options) === 'checked'
   const form = { input: isChecked ? 'plain' : 'described', stack: 'deep', shared: isShared } as const
+  // An interpreter's search for its own modules would drown the paths of its script.
+  const observed = !isInterpreter && { isObserved: true }
   const python = { omitted, ...(initialMemoryMb && { initialMemoryBytes: initialMemoryMb * MIB }) }
   const { task: prepared, limits } = await prepareWithinLimits(
-    (memoryBytes) => prepareModule(program, module, { ...form, ...python, memoryBytes }, emit),
+    (memoryBytes) => prepareModule(program, module, { ...form, ...python, ...observed, memoryBytes }, emit),
     { limits: wanted, options },
   )
   // A checker sees only the standard input and output.

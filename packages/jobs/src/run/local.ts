@@ -60,7 +60,7 @@ const POLL_MS = 250
 interface LocalPlan
   extends Pick<
     MeshRunPlan,
-    'task' | 'limits' | 'shared' | 'keyedShared' | 'options' | 'nativeCheck' | 'isObserved'
+    'task' | 'limits' | 'shared' | 'keyedShared' | 'options' | 'nativeCheck' | 'isObserved' | 'isPythonScript'
   > {
   /** Present if `task` is the small form of the Python runtime. */
   readonly prepareWhole: (() => Promise<PreparedTask>) | undefined
@@ -114,7 +114,7 @@ export async function runLocally(
   let { compiled } = plan
   const saveFiles = createFileSaver(context)
   const { nativeCheck } = plan
-  nativeCheck.start(chosen, plan, ({ number }) => names[number - 1] ?? '')
+  nativeCheck.start(chosen)
   await withExecutor(policy, async (executor) => {
     for (const [offset, job] of chosen.entries()) {
       if (failures === maxFailures)

@@ -51,6 +51,7 @@ export interface MeshRunPlan extends CampaignPlan {
   readonly program: string
   readonly options: RunOptions
   readonly isObserved: boolean | undefined
+  readonly isPythonScript: boolean | undefined
   readonly nativeCheck: NativeCheck
   readonly status: NodeStatusView
   /** Throws if no invitation covers new tasks. Fetching results needs none. */
@@ -109,7 +110,7 @@ export async function runOnMesh(
       outputDir,
     )
   }
-  plan.nativeCheck.start(jobs, plan, ({ number }) => tasks[number - 1]?.name ?? '')
+  plan.nativeCheck.start(jobs)
   for (const task of tasks) run.onResult(task)
   await run.wait()
   await run.resendIncomplete(() => invocation.common.assertUnchanged())

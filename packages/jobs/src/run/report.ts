@@ -36,7 +36,7 @@ interface EndedRun {
 /** Emits the failed tasks with advice, and the results that were modified on disk. */
 export function reportProblems(
   run: EndedRun,
-  plan: CampaignPlan & { readonly options: RunOptions; readonly isObserved: boolean | undefined },
+  plan: CampaignPlan & { readonly options: RunOptions; readonly isPythonScript: boolean | undefined },
   { endings, firstFailure }: ResultCollector,
   emit: Emit,
 ): void {
@@ -59,7 +59,7 @@ export function reportProblems(
   const context = { limits, invited: work.invited, hasDeepStack: true }
   for (const advice of adviseOnFailedTasks(failed, context)) emit(note('advice', advice))
   // Only Python's tasks are observed, and they have no backtrace.
-  const crashed = plan.isObserved ? undefined : failed.find(({ failure }) => isCrash(failure))
+  const crashed = plan.isPythonScript ? undefined : failed.find(({ failure }) => isCrash(failure))
   if (crashed !== undefined)
     emit(
       note('advice', `For a backtrace, add: --local --task ${shellQuote(escapeTerminalText(crashed.name))}`),

@@ -101,6 +101,7 @@ int main(int argc, char **argv) {
     else if (!strcmp(*word, "date")) printf("%lld\n", (long long)time(NULL));
     else if (!strcmp(*word, "timer")) assert(clock_gettime(CLOCK_MONOTONIC, &(struct timespec){0}) == 0);
     else if (!strcmp(*word, "put")) put(*++word, "new");
+    else if (!strcmp(*word, "rename")) assert(rename(word[1], word[2]) == 0), word += 2;
     else if (!strcmp(*word, "mkdir")) assert(mkdir(*++word, 0755) == 0);
     else if (!strcmp(*word, "read-only")) {
       assert(open(*++word, O_WRONLY) < 0 && errno == EROFS);
