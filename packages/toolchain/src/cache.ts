@@ -65,7 +65,7 @@ export async function ensureCachedFolder(
   return folder
 }
 
-/** `isHeld` is false if the file system has no locks. */
+/** `isHeld` is false if the cache is read-only, or its file system has no locks. */
 type Lock = Disposable & { readonly isHeld: boolean }
 
 /** Waits for the lock with this name. @param onWaiting called now and then meanwhile */
@@ -89,15 +89,16 @@ export async function acquireLock(
 async function tryLock(name: string): Promise<Lock | undefined> {
   const { DatabaseSync } = await import('node:sqlite')
   const locks = join(toolchainCachePath(), 'locks')
-  await mkdir(locks, { recursive: true })
-  const database = new DatabaseSync(join(locks, name))
+  let database: InstanceType<typeof DatabaseSync> | undefined
   try {
+    await mkdir(locks, { recursive: true })
+    database = new DatabaseSync(join(locks, name))
     database.exec('PRAGMA journal_mode = OFF; BEGIN IMMEDIATE')
   } catch (error) {
-    // Any other error means that the file system has no locks. They only save work.
-    if ((error as { errcode?: number }).errcode === SQLITE_BUSY) return void database.close()
+    // Any other error means that the cache is read-only, or that its file system has no locks. They only save work.
+    if ((error as { errcode?: number }).errcode === SQLITE_BUSY) return void database?.close()
   }
-  return { isHeld: database.isTransaction, [Symbol.dispose]: () => database.close() }
+  return { isHeld: database?.isTransaction === true, [Symbol.dispose]: () => database?.close() }
 }
 
 /** Removes the partial output of a terminated worker thread. Its locks have ended with it. */

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { ensureCachedFolder, releaseLocksOfThread } from '../src/cache.ts'
+import { acquireLock, ensureCachedFolder, releaseLocksOfThread } from '../src/cache.ts'
 import { fetchWheel } from '../src/wheel.ts'
 
 let cache = ''
@@ -36,6 +36,13 @@ describe('the cache of tools', () => {
     const failing = (folder: string) => fill(folder).then(() => Promise.reject(new Error('disk full')))
     await expect(ensureCachedFolder('tool', failing)).rejects.toThrow('disk full')
     expect(readdirSync(cache)).toEqual(['locks'])
+  })
+
+  it('goes on without a lock if the cache cannot be written', async () => {
+    writeFileSync(join(cache, 'file'), '')
+    vi.stubEnv('ASKEE_CACHE', join(cache, 'file', 'askee'))
+    using lock = await acquireLock('folder', () => {})
+    expect(lock.isHeld).toBe(false)
   })
 
   /** A script that begins to fill the entry, reports that, and never ends. */
