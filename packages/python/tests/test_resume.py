@@ -63,6 +63,28 @@ class Keys(ScriptRuns):
         self.write(model="N = 1\ndef value(): return -N")
         self.assertNotEqual(self.script("CHANGES = ['']", script, PRINT_KEYS), unchanged)
 
+    def test_a_key_covers_a_member_that_another_part_of_the_call_reads(self):
+        script = """
+            import model
+
+            def keep(value):
+                global kept
+                kept = value
+
+            item = model.Model()
+            for factor in (2, 3):
+                model.configure(factor)
+                values = [
+                    run(lambda one: one.FACTOR, [item]),
+                    run(lambda read: read(item), [lambda one: one.FACTOR]),
+                    run(lambda _: kept.FACTOR, [0], initializer=keep, initargs=[item]),
+                ]
+                assert [result.value for (result,) in values] == [factor] * 3
+        """
+        self.write(model="class Model: FACTOR = 1\ndef configure(n): setattr(Model, 'FACTOR', n)")
+        keys = self.script(script, PRINT_KEYS)
+        self.assertEqual([old == new for old, new in zip(keys[:3], keys[3:])], [False] * 3)
+
     def test_only_eight_equal_calls_of_a_script_share_their_keys(self):
         keys = self.script("for _ in range(9): run(abs, [1])", PRINT_KEYS)
         self.assertEqual([one == keys[0] for one in keys], [True] * 8 + [False])
@@ -79,6 +101,15 @@ class Keys(ScriptRuns):
             print(agent.bodies("/v1/runs")[0]["tasks"][0]["keys"])
         """
         self.assertEqual(self.script(script), [""])
+
+    def test_a_map_whose_keys_exceed_a_request_is_sent_without_them(self):
+        script = """
+            askee._client.resume.continuation._MAX_KEYS = 2
+            print([result.value for result in run(abs, [-1, -2, -3])])
+            print(["keys" in task for task in agent.bodies("/v1/runs")[0]["tasks"]])
+        """
+        self.assertEqual(self.script("import askee._client.calls", script), [[1, 2, 3], [False]])
+        self.assertIn("sends all of them again", self.notices())
 
     def test_a_value_that_all_items_share_is_digested_once(self):
         script = """

@@ -80,7 +80,7 @@ class Calls:
         prepared, batches = prepare(items, job, submitter, runtime, files, self._shipment)
         self._rounds.prepared = prepared
         unsent = list(self._items)
-        if self._campaigns is not None and job.continuation.applies():
+        if self._campaigns is not None and job.continuation.applies(len(items)):
             unsent = self._campaigns.join(identify_group(items, prepared.tasks))
         if len(unsent) == len(items):
             self._rounds.send(batches, splits=0, is_merged=prepared.is_merged)

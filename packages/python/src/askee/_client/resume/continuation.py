@@ -32,6 +32,8 @@ _PROCESS_TOKEN = secrets.token_hex(8)
 _map_counts: collections.Counter[str] = collections.Counter()
 #: The agent considers only so many jobs with the same calls, so further replicates count as other work.
 _REPLICATES_PER_WORK = 8
+#: So many keys fit into one request, whose limit is `MAX_RUN_BYTES` in packages/client/src/api/runs.ts.
+_MAX_KEYS = 2_000_000
 
 
 @dataclass
@@ -95,8 +97,14 @@ class Continuation:
         """The id of the job, once it has one."""
         return self._view.get("job")
 
-    def applies(self) -> bool:
-        """Whether the job can be continued at all. A user's own idempotency key rules that out."""
+    def applies(self, item_count: int = 0) -> bool:
+        """Whether a later run can continue these items. A user's own idempotency key rules that out."""
+        if item_count > _MAX_KEYS:
+            logging.getLogger("askee").warning(
+                "This job has more than %s items, so a later run of the script sends all of them again",
+                f"{_MAX_KEYS:,}",
+            )
+            return False
         return self._options.idempotency_key is None
 
     def add(self, submitter: Submitter, group: Group) -> list[ReusedCampaign]:

@@ -83,10 +83,19 @@ def _digest_custom_runtime(path: Path, with_paths: bool) -> str:
     return digest_files({file.relative_to(home).as_posix(): file for file in files})
 
 
+class _Uses(NamedTuple):
+    """What decides which variables and members of the researcher's modules are sent with a value."""
+
+    names: frozenset[str]
+    classes: tuple[type, ...]
+
+
 class _SharedDigest(NamedTuple):
     #: Holding the value prevents the reuse of its `id`.
     value: object
     digest: bytes
+    #: None for mere data.
+    uses: _Uses | None
 
 
 class CallDigests:
@@ -103,15 +112,21 @@ class CallDigests:
         self._calls = calls
         #: The cache of `of_shared`, by the value's `id`.
         self._shared: dict[int, _SharedDigest] = {}
+        #: The cache of `_digest_joint_state`.
+        self._joint: dict[tuple[_Uses, ...], bytes] = {}
 
     def of_call(self, call: Call) -> str:
         function, args, kwargs = call
+        parts: list[object] = [function, self._shipment.initializer]
+        arguments: object = args
         # The most common arguments need no pickler.
-        if not kwargs and all(map(_is_short_int_or_text, args)):
-            return digest_of(self.of_shared(function), args)
-        file = io.BytesIO()
-        _ArgumentPickler(file, self._shipment, self._calls, self).dump((args, kwargs))
-        return digest_of(self.of_shared(function), hashlib.sha256(file.getbuffer()).digest())
+        if kwargs or not all(map(_is_short_int_or_text, args)):
+            file = io.BytesIO()
+            pickler = _ArgumentPickler(file, self._shipment, self._calls, self)
+            pickler.dump((args, kwargs))
+            parts += pickler.shared
+            arguments = hashlib.sha256(file.getbuffer()).digest()
+        return digest_of(self.of_shared(function), arguments, *self._digest_joint_state(parts))
 
     def of_shared(self, value: object) -> bytes:
         """
@@ -119,11 +134,37 @@ class CallDigests:
 
         It also covers the variables of the researcher's modules that the value's code uses.
         """
+        return self._describe(value).digest
+
+    def _describe(self, value: object) -> _SharedDigest:
         if id(value) not in self._shared:
-            file = io.BytesIO()
-            self._shipment.dump(_CanonicalPickler(file, self._shipment, self._calls), value)
-            self._shared[id(value)] = _SharedDigest(value, hashlib.sha256(file.getbuffer()).digest())
-        return self._shared[id(value)].digest
+            self._shared[id(value)] = self._pickle(value)
+        return self._shared[id(value)]
+
+    def _digest_joint_state(self, parts: list[object]) -> list[bytes]:
+        """
+        Covers what one part of a call reads in another, as the function reads a class member of its item.
+
+        The list is empty if the parts' own digests cover everything.
+        """
+        if not self._shipment.modules.loaded:
+            return []
+        uses = tuple(dict.fromkeys(filter(None, (self._describe(part).uses for part in parts))))
+        if len(uses) < 2:
+            return []
+        if uses not in self._joint:
+            self._joint[uses] = self._pickle(None, uses).digest
+        return [self._joint[uses]]
+
+    def _pickle(self, value: object, known: tuple[_Uses, ...] = ()) -> _SharedDigest:
+        file = io.BytesIO()
+        pickler = _CanonicalPickler(file, self._shipment, self._calls)
+        for names, classes in known:
+            pickler.mentioned |= names
+            pickler.imported_classes.update(dict.fromkeys(classes))
+        self._shipment.dump(pickler, value)
+        uses = _Uses(frozenset(pickler.mentioned), tuple(pickler.imported_classes))
+        return _SharedDigest(value, hashlib.sha256(file.getbuffer()).digest(), uses if any(uses) else None)
 
 
 class _CanonicalPickler(CallPickler):
@@ -156,6 +197,8 @@ class _ArgumentPickler(_CanonicalPickler):
     def __init__(self, file: io.BytesIO, shipment: Shipment, calls: list[Call], digests: CallDigests) -> None:
         super().__init__(file, shipment, calls)
         self._digests = digests
+        #: The values that it has replaced by their digests.
+        self.shared: list[object] = []
         #: The numbers that `_number_object` has given out, by the object's `id`.
         self._object_numbers: dict[int, int] = {}
 
@@ -165,6 +208,7 @@ class _ArgumentPickler(_CanonicalPickler):
         if kind is int or kind is float:
             return None
         if isinstance(value, _CODE) or _is_large(value):
+            self.shared.append(value)
             return b"%d:%b" % (self._number_object(value), self._digests.of_shared(value))
         return super().persistent_id(value)
 
