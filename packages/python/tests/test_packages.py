@@ -6,7 +6,9 @@ Each test installs small projects into a folder of its own.
 
 import importlib
 import json
+import os
 import pathlib
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -51,6 +53,22 @@ class Selection(unittest.TestCase):
         for name in names:
             self.packages.add(name)
         return sorted(path for path in self.packages.files if "-info" not in path)
+
+    def test_numba_is_refused_unless_its_own_switch_disables_it(self):
+        self.install("numba", {"numba/__init__.py": "from . import _fast", "numba/_fast.so": ""})
+        self.install("optional", {"optional.py": "try:\n    import numba\nexcept ImportError:\n    pass"})
+        kernel = "from numba import njit, float64\nf = njit(float64(float64[:]), cache=True)(njit(sum))"
+        self.install("kernel", {"kernel.py": kernel})
+        self.assertEqual(self.select("optional"), ["optional.py"])
+        self.assertRaises(Unavailable, self.select, "kernel")
+        with mock.patch.dict(os.environ, NUMBA_DISABLE_JIT="1"):
+            self.assertEqual(self.select("kernel"), ["kernel.py", "numba.py"])
+        for path in "kernel.py", "numba.py":
+            (self.root / path).write_bytes(self.packages.files[path].read_bytes())
+        code = (
+            "import kernel, numba.core.decorators; assert kernel.f is sum and not hasattr(numba, 'vectorize')"
+        )
+        subprocess.run([sys.executable, "-BSc", code], cwd=self.root, check=True)
 
     def test_a_project_travels_with_its_data_metadata_and_dependencies(self):
         source = "import numpy.linalg\ndef f():\n    import undeclared, pytest, large"

@@ -21,7 +21,7 @@ const PACKAGES: Readonly<Record<string, readonly [requirement: string, outcome: 
   simpy: ['simpy==4.1.2', WORKS],
   lifelines: ['lifelines==0.30.0', WORKS],
   uncertainties: ['uncertainties==3.2.3', WORKS],
-  numba: ['numba==0.68.1', WORKS],
+  numba: ['numba==0.68.1', refusal('NUMBA_DISABLE_JIT')],
   biopython: ['biopython==1.89', WORKS],
   nltk: ['nltk==3.10.4', WORKS],
   deap: ['deap==1.4.4', WORKS],

@@ -148,11 +148,6 @@ if __name__ == "__main__":
     expect(readFileSync(at('out/a.csv.files/totals.png')).subarray(1, 4).toString()).toBe('PNG')
   })
 
-  it('WSM-11 gives the results of Numba in the real sandbox', async () => {
-    const run = await askee(['run', at('package/tests/jitted.py'), '--local', '--no-compare'])
-    expect(run.stdout, run.stderr).toBe(readFileSync(at('package/tests/jitted.txt'), 'utf8'))
-  })
-
   it("WSM-8 runs the README's example, with the values of CPython", async () => {
     const readme = readFileSync(join(PYTHON_PACKAGE_DIRECTORY, '../../README.md'), 'utf8')
     const code = `${/```python\n(.*?)```/s.exec(readme)?.[1]}print(medians == list(map(estimate, range(100))))`

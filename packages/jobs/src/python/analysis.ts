@@ -25,8 +25,6 @@ const checksSchema = z.object({
   pitfalls: listOf(z.object({ line: text, advice: text })),
   /** Whether the file may end the script early, or replace a function that fails in a task. */
   mayAvoidCalls: z.boolean(),
-  /** Whether it imports Numba without a fallback. */
-  needsNumba: z.boolean(),
   /** For each of the table's `unsupported`: a call that every run reaches, and one anywhere. Empty for a module. */
   failingCalls: listOf(z.object({ certain: text.nullable(), possible: text.nullable() })),
 })

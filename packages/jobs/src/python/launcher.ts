@@ -17,7 +17,7 @@ del os, sys
 exec(compile(open(__file__, "rb").read(), __file__, "exec"))`
 
 /** The modules that exist only as stand-ins. `stand_ins/__init__.py` has the same list. */
-export const ADDED_MODULES = ['fcntl', 'grp', 'numba', 'pwd', 'readline', 'resource', 'syslog', 'termios']
+export const ADDED_MODULES = ['fcntl', 'grp', 'pwd', 'readline', 'resource', 'syslog', 'termios']
 /** The script that runs the Python package's functions. It brings its own copy of the stand-ins. */
 const FUNCTION_SCRIPT = '.askee/main.py'
 const FOLDER = '/usr/share/askee'

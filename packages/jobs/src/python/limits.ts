@@ -2,7 +2,7 @@
  * What works in the researcher's Python but not in a task, with advice. The Python package applies this table to scripts, and to
  * functions, for which it reads it from `askee runtime --json`. Each pattern must be valid in both languages.
  */
-import { NUMBA_NOTICE, UNSUPPORTED, type Unsupported } from './unsupported.ts'
+import { UNSUPPORTED, type Unsupported } from './unsupported.ts'
 
 const GUIDE = 'askee help researchers/machine-learning'
 const NETWORKS = `Compute the network with NumPy (${GUIDE})`
@@ -29,7 +29,6 @@ export interface PythonLimits {
   /** The package that each of these methods of pandas imports. Other classes may use the same names, so they cause only a warning. */
   readonly methods: Readonly<Record<string, string>>
   readonly unsupported: readonly Unsupported[]
-  readonly numbaNotice: string
   /** Formats that the module `reader` cannot read: patterns for their file names, and for the errors that they cause. */
   readonly formats: readonly {
     readonly reader: string
@@ -58,7 +57,8 @@ const LIMITS: PythonLimits = {
     ...forEach('polars duckdb', 'Use pandas or sqlite3'),
     ...forEach('cv2 skimage', 'Use Pillow or scipy.ndimage'),
     ...forEach('h5py netCDF4', 'Read the arrays on your computer, and save them with np.save'),
-    numba: 'Remove its decorators, or write the loop in C: askee new c my-task',
+    numba:
+      'With the environment variable NUMBA_DISABLE_JIT=1, its decorators do nothing, here and in tasks, so the code runs as plain Python. For a fast loop, use NumPy or C: askee new c my-task',
     pulp: 'Its solvers are compiled programs. Use scipy.optimize.linprog or scipy.optimize.milp',
     psutil: 'A task cannot inspect the computer that it runs on',
     rdkit: 'Compute descriptors or fingerprints on your computer, and send them as arrays',
@@ -72,7 +72,6 @@ const LIMITS: PythonLimits = {
   },
   methods: forEach('read_parquet to_parquet read_feather to_feather read_orc to_orc', 'pyarrow'),
   unsupported: UNSUPPORTED,
-  numbaNotice: NUMBA_NOTICE,
   formats: [
     {
       reader: 'PIL',

@@ -1,7 +1,7 @@
 /** What no stand-in can imitate: processes, threads, the network and GPUs. Reports it in a script, and explains a task's failure. */
 import { escapeTerminalText } from '@askee/core/text'
 import { usageError } from '../errors.ts'
-import { type Emit, note, warning } from '../events.ts'
+import { type Emit, warning } from '../events.ts'
 
 export interface Unsupported {
   /** The functions that always fail. */
@@ -16,7 +16,6 @@ export interface Unsupported {
 /** What the analysis of a source file has found out about such calls. */
 interface CallChecks {
   readonly mayAvoidCalls: boolean
-  readonly needsNumba: boolean
   readonly failingCalls: readonly { readonly certain: string | null; readonly possible: string | null }[]
 }
 
@@ -58,12 +57,6 @@ export const UNSUPPORTED: readonly Unsupported[] = [
     advice: 'A task has no network or sockets. Download the data on your computer, and send it as a file',
   },
   {
-    calls: within('numba.cuda', 'to_device device_array'),
-    starts: [],
-    error: 'a task has no GPU',
-    advice: 'A task has no GPU. Use numba.njit or NumPy',
-  },
-  {
     // NumPy fails to open a sent file for writing, before the stand-in for `mmap` can give its advice.
     calls: [],
     starts: [],
@@ -91,8 +84,6 @@ export const UNSUPPORTED: readonly Unsupported[] = [
   },
 ]
 
-export const NUMBA_NOTICE = `Note: a task does not compile Numba's functions, so their loops are slow, and Python integers in them do not wrap at 64 bits (${GUIDE})`
-
 /** Whether a module of the researcher, at this path below the script's folder, hides one whose calls fail. */
 export function hidesUnsupported(path: string): boolean {
   const [top] = path.split(/[\\/.]/)
@@ -102,7 +93,7 @@ export function hidesUnsupported(path: string): boolean {
 }
 
 /**
- * Warns about a script's calls that fail in a task, and says if it uses Numba.
+ * Warns about a script's calls that fail in a task.
  * @param checks those of the script, followed by those of the modules that are sent with it
  * @throws AskeeError `cli/usage` if every run of the script would reach such a call
  */
@@ -121,7 +112,6 @@ export function checkUnsupported(
     if (possible && wantsAdvice)
       emit(warning('advice', `${label} has \`${escapeTerminalText(possible)}\`. ${advice}`))
   }
-  if (wantsAdvice && checks.some((file) => file?.needsNumba)) emit(note('advice', NUMBA_NOTICE))
 }
 
 const endOf = (stderr: Uint8Array): string => Buffer.from(stderr.subarray(-8192)).toString()

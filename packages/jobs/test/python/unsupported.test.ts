@@ -10,7 +10,6 @@ import {
   adviseOnUnsupported,
   checkUnsupported,
   hasTraceback,
-  NUMBA_NOTICE,
   UNSUPPORTED,
 } from '../../src/python/unsupported.ts'
 import { context } from '../context.ts'
@@ -112,16 +111,9 @@ print(askee._limits.Limits(table).advise(traceback.splitlines()[-1], traceback))
   )
 })
 
-it.runIf(hasPython)(
-  'WSM-11 says nothing about mere imports, and says that Numba is slow unless the script has a fallback',
-  async () => {
-    expect(await check(`${IMPORTS}"""\nos.system("ls")\n"""\nmp.Pool().map(print, [])  # start("ls")`)).toBe(
-      '',
-    )
-    expect(await check('from numba import njit')).toBe(NUMBA_NOTICE)
-    expect(await check('try:\n  import numba\nexcept ImportError:\n  pass')).toBe('')
-  },
-)
+it.runIf(hasPython)('WSM-11 says nothing about mere imports', async () => {
+  expect(await check(`${IMPORTS}"""\nos.system("ls")\n"""\nmp.Pool().map(print, [])  # start("ls")`)).toBe('')
+})
 
 it('WSM-11 explains an exception of a task, and does not take it for an answer', () => {
   const stderr = Buffer.from(`Traceback:\n  File "s.py", line 1\nRuntimeError: can't start new thread\n`)

@@ -45,11 +45,6 @@ class Limits:
                 line = code[code.rfind("\n", 0, found.start()) + 1 :].partition("\n")[0]
                 yield line.strip()[:120], rule["advice"]
 
-    def note_numba(self) -> None:
-        """Logs once how Numba differs in a task."""
-        if "numbaNotice" in self._table:
-            _log_once(self._table["numbaNotice"])
-
     def unreadable(self, paths: Iterable[str], imports: Iterable[str]) -> str | None:
         """Describes the first file that one of the imported modules can decode here, but not in a task."""
         readers = {name.partition(".")[0] for name in imports}

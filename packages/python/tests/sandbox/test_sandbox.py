@@ -91,17 +91,6 @@ class Sandbox(unittest.TestCase):
         for result in askee.map(plot, [1, 2], local=True, compare="off"):
             self.assertEqual((result.value, result.files["plot.png"][1:4]), (None, b"PNG"))
 
-    def test_each_item_draws_its_own_numbers_from_the_generators_of_numba(self):
-        def draw(_):
-            import numba
-
-            return numba.njit(lambda: np.random.rand())()
-
-        together, apart = (
-            askee.map(draw, [0, 1], batch_size=size, local=True, compare="off").values() for size in (2, 1)
-        )
-        self.assertEqual((len(set(together)), len(set(apart))), (2, 2))
-
     def test_arrays_formulas_exceptions_and_dates(self):
         array, frame = np.zeros(300_000), pd.DataFrame({"x": [1.0]})
 

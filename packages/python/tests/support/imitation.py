@@ -1,4 +1,4 @@
-"""Runs a program of the tests with Askee's stand-ins for pools and Numba, outside the sandbox."""
+"""Runs a program of the tests with Askee's stand-ins for pools, outside the sandbox."""
 
 import pathlib
 import subprocess

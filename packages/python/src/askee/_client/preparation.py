@@ -105,7 +105,6 @@ def prepare(
     shipment.modules.announce()
     job.unsent_paths.add_code(shipment.modules.files, shipment.modules.withheld.paths)
     shipment.modules.check_files([*map(str, shipment.item_files), *files])
-    shipment.modules.check_numba()
 
     # The first and the last call stand for all, because the items of a sweep are usually in order.
     exceeds_range = history.exceeds_range([*variables, *arguments[0], *arguments[-1]])

@@ -136,19 +136,12 @@ class Batch:
         )
 
     def _imitate_own_process(self, index: int) -> None:
-        """Gives a call its own start time, process id and Numba seed. Otherwise all tasks have the same."""
+        """Gives a call its own start time and process id. Otherwise all tasks have the same."""
         # The call at `first_index` starts one interval after `start_time`, the next call two, and so on.
         delay = (index - self._envelope.first_index + 1) * _SECONDS_PER_CALL
         # An earlier call may have slept past this call's start time. The nanoseconds still differ then.
         call_process.advance_clock(self._envelope.start_time + delay, nanoseconds=index % 1000)
         call_process.replace_getpid(index, self._entropy, self._modules)
-
-        def new_seed() -> int:
-            """Counts as an unseeded draw, and returns the job's seed with the index in the low 64 bits."""
-            self._entropy.has_drawn = True
-            return (self._seed << 64) | index
-
-        hooks.new_seed = new_seed
 
     def _kind_of_draws(self, has_own_draws: bool) -> int:
         """Returns `Answer.draws`: who drew unseeded numbers, the initializer, the call, or nobody (0)."""

@@ -227,11 +227,6 @@ class Modules:
         for warning in (*self._packages.warnings(), *describe_rewritten_packages(self._packages.files)):
             warn_without_raising(warning)
 
-    def check_numba(self) -> None:
-        """Logs a notice if the code or a sent package imports Numba."""
-        if "numba" in {*map(top_of, self.imports), *self._packages.libraries}:
-            self.limits.note_numba()
-
     def check_files(self, paths: Iterable[str]) -> None:
         """
         Warns about files that the imported modules cannot decode in a task.

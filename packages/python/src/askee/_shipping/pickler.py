@@ -34,7 +34,6 @@ from .estimators import reduce_sklearn
 from .files import File
 from .library_variables import Script
 from .modules import Modules
-from .numba import reduce_numba
 from .reducers import (
     Definition,
     is_importable,
@@ -122,10 +121,6 @@ class CallPickler(pickle.Pickler):
 
     def reducer_override(self, value: object) -> Any:
         """Returns how to rebuild a value. Pickle calls this for all but the basic types."""
-        if str(type(value).__module__).startswith("numba."):
-            reduction = reduce_numba(value, self._modules)
-            if reduction is not None:
-                return reduction
         self._record_identity(value)
         if isinstance(value, (FunctionType, type, CACHED_FUNCTION)):
             reduction = self._reduce_definition(value)

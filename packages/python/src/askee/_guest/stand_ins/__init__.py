@@ -1,5 +1,5 @@
 """
-Imitates what the sandbox's Python lacks, such as processes, threads and Numba, so that ordinary code runs.
+Imitates what the sandbox's Python lacks, such as processes and threads, so that ordinary code runs.
 
 A *stand-in* is such an imitation. `install` adds two kinds of import hooks: `ImportHook` patches a module
 that exists, such as `multiprocessing.pool`, and `_MissingModules` supplies one that does not, such as `pwd`.
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 #: The modules that exist only as stand-ins. packages/jobs/src/python/launcher.ts has the same list.
-ADDED_MODULES = ("fcntl", "grp", "numba", "pwd", "readline", "resource", "syslog", "termios")
+ADDED_MODULES = ("fcntl", "grp", "pwd", "readline", "resource", "syslog", "termios")
 #: The modules that the library has but cannot import, each with the compiled part that it lacks.
 _INCOMPLETE = {
     "ssl": "_ssl",

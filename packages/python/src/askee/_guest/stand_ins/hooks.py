@@ -1,9 +1,8 @@
 """
-Two replaceable functions that tell the stand-ins about the code which they serve.
+A replaceable function that tells the stand-ins which code is the researcher's own.
 
-`own_scopes()` says which code is the researcher's own, and `new_seed()` supplies the seed for Numba's random
-numbers. The defaults suit a script. In a function's task, `_guest.batch` assigns its own versions. So do not
-import them by name, but look them up at each use, as in `hooks.new_seed()`.
+The default suits a script. In a function's task, `_guest.batch` assigns its own version. So do not import it
+by name, but look it up at each use, as in `hooks.own_scopes()`.
 """
 
 from __future__ import annotations
@@ -38,12 +37,5 @@ def _script_scopes() -> list[Scope]:
     return scopes
 
 
-def _random_seed() -> int:
-    return int.from_bytes(os.urandom(16), "little")
-
-
 #: Returns the globals of the researcher's code, of which a worker process has its own copy.
 own_scopes: Callable[[], list[Scope]] = _script_scopes
-#: Returns the seed of Numba's generators. Assigning a different function here makes `numba_globals` seed the
-#: generators again before their next use. A batch does so before each call, to give the call its own seed.
-new_seed: Callable[[], int] = _random_seed

@@ -2,7 +2,7 @@
 Provides stand-ins for the modules that the runtime lacks, such as `ssl` and `fcntl`.
 
 Many packages import these without needing them for a computation. With a stand-in, code can import the module
-and mention its names, but calling one raises an error. Only `numba` works, with the content of `numba_api`.
+and mention its names, but calling one raises an error.
 
 Code that is prepared for a failed import gets no stand-in, since its own fallback works better:
 
@@ -25,7 +25,6 @@ from typing import NoReturn
 
 from .network import refuse as refuse_network
 
-_NUMBA_SUBMODULES = ("core", "cuda", "errors", "experimental", "extending", "misc", "np", "typed", "types")
 _RUNTIME_LIBRARY = "/usr/local/lib/python"
 #: The prefixes of the modules that carry out an import for other code.
 _IMPORT_MACHINERY = ("importlib", "_frozen_importlib", __package__)
@@ -44,29 +43,13 @@ def find_spec(name: str, path: Sequence[str] | None, is_incomplete: bool) -> Mod
     :param is_incomplete: whether the runtime has the module's source, but not the compiled part that it
         needs, as with `ssl` and `_ssl`
     """
-    package, _, submodule = name.partition(".")
-    if package == "numba" and submodule:
-        # `import numba` has already chosen between a real package and the stand-in. Submodules follow suit.
-        if _numba_stand_in_has(submodule):
-            return _stand_in_spec(name, is_package=True)
-        return None
     if _has_real_module(name, path, is_incomplete):
         return None
     # Frame 0 is this function's, and frame 1 is the finder's.
     finders_caller = sys._getframe(2)
     if _has_fallback(finders_caller):
         return None
-    return _stand_in_spec(name, is_package=package == "numba")
-
-
-def _stand_in_spec(name: str, is_package: bool) -> ModuleSpec:
-    return ModuleSpec(name, _Loader(), is_package=is_package)  # type: ignore[arg-type]
-
-
-def _numba_stand_in_has(submodule: str) -> bool:
-    """Whether the imported `numba` is the stand-in, and has a submodule such as `core.errors`."""
-    is_stand_in = isinstance(getattr(sys.modules.get("numba"), "__loader__", None), _Loader)
-    return is_stand_in and submodule.partition(".")[0] in _NUMBA_SUBMODULES
+    return ModuleSpec(name, _Loader())  # type: ignore[arg-type]
 
 
 def _has_real_module(name: str, path: Sequence[str] | None, is_incomplete: bool) -> bool:
@@ -155,12 +138,6 @@ class _Loader:
         return None
 
     def exec_module(self, module: ModuleType) -> None:
-        if module.__name__.startswith("numba"):
-            from .numba_api import fill
-
-            fill(module)
-            return
-
         def add_member(name: str) -> object:
             return vars(module).setdefault(name, _make_member(module.__name__, name))
 

@@ -32,7 +32,7 @@ from . import hooks
 from .copying import CLONE, NO_REPLACEMENT, Replace, Value, copy
 from .functions import CACHED_FUNCTION, names_in
 from .worker_settings import initial_settings, swap_settings
-from .worker_variables import Owner, find_definitions, is_compiled, read_variables, write_variables
+from .worker_variables import Owner, find_definitions, read_variables, write_variables
 
 _Result = TypeVar("_Result")
 
@@ -62,7 +62,7 @@ class _Slot(NamedTuple):
 
 
 class _PrivateVersion(NamedTuple):
-    """The worker's version of a function that has `functools.lru_cache` or `numba.jit`."""
+    """The worker's version of a function that has `functools.lru_cache`."""
 
     function: object
     #: Held so that its `id` is not reused.
@@ -221,7 +221,7 @@ class _Replacer:
             # The class itself is shared, but the globals that its methods mention must be copied.
             found_functions += filter(self._is_researchers, vars(value).values())
         is_own_cached_function = kind is CACHED_FUNCTION and self._is_researchers(value.__wrapped__)
-        if is_own_cached_function or is_compiled(value):
+        if is_own_cached_function:
             return self._private_version(value)
         if str(kind.__module__).startswith("matplotlib"):
             # A copy of a figure would open a second one.
@@ -233,11 +233,8 @@ class _Replacer:
         return id(getattr(function, "__globals__", None)) in self._scope_ids
 
     def _private_version(self, original: Value) -> object:
-        """Returns a cached or compiled function that does not share its cache with the parent's."""
+        """Returns a cached function that does not share its cache with the parent's."""
         if id(original) not in self._private_versions:
-            if is_compiled(original):
-                function = original.for_worker()
-            else:
-                function = functools.lru_cache(**original.cache_parameters())(original.__wrapped__)
+            function = functools.lru_cache(**original.cache_parameters())(original.__wrapped__)
             self._private_versions[id(original)] = _PrivateVersion(function, original)
         return self._private_versions[id(original)].function

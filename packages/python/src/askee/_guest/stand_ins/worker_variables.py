@@ -52,12 +52,6 @@ def write_variables(owner: Owner, variables: Variables) -> None:
         write_function(owner, variables)
 
 
-def is_compiled(value: object) -> bool:
-    """Whether the value is a function with `numba.jit`, which in a task is a `numba_jit.Dispatcher`."""
-    # Importing that class would import NumPy, so it is recognized by one of its methods.
-    return hasattr(type(value), "for_worker")
-
-
 def find_definitions(scopes: list[Scope]) -> list[Definition]:
     """Returns the functions and classes that the code with these globals has defined, also wrapped ones."""
     scope_ids = {id(scope) for scope in scopes}
@@ -86,7 +80,7 @@ def find_definitions(scopes: list[Scope]) -> list[Definition]:
             pending.append(value.__func__)
         elif kind is property:
             pending.append(value.fget)
-        elif kind is CACHED_FUNCTION or is_compiled(value):
+        elif kind is CACHED_FUNCTION:
             pending.append(value.__wrapped__)
     return definitions
 

@@ -14,6 +14,8 @@ file's name below a folder of `sys.path` in a task.
 from __future__ import annotations
 
 import contextlib
+import os
+import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
@@ -50,6 +52,7 @@ _TOOLS = (
 
 #: Files by their path below a folder of `sys.path`.
 _Files = dict[str, Path]
+_DISABLED_JIT: _Files = {"numba.py": Path(__file__).with_name("disabled_jit.py")}
 
 
 class Packages:
@@ -79,18 +82,18 @@ class Packages:
         self.tops: set[str] = set()
         #: The modules of the runtime's packages that are imported while these packages load.
         self.imports: set[str] = set()
-        #: The runtime's packages that the sent packages may import at any time.
-        self.libraries: set[str] = set()
         #: The paths of the named packages' files, which are sent even if they may hold a secret.
         self.named_paths: set[str] = set()
-        self._has = has
+        #: Whether tasks get `_DISABLED_JIT` in place of Numba.
+        self._replaces_numba = _is_jit_disabled()
+        self._has = lambda top: has(top) or (top == "numba" and self._replaces_numba)
         self._naming = naming
         self._environment = current_environment()
         table = limits or {}
         self._python_version: str | None = table.get("pythonVersion")
         self._versions = {normalize_project(name): version for name, version in (versions or {}).items()}
         self._tracer = Tracer(
-            self._environment, has, table.get("compiled", {}), table.get("alternatives", {}), naming
+            self._environment, self._has, table.get("compiled", {}), table.get("alternatives", {}), naming
         )
         #: The chosen distributions, each with the bytes that are sent of it.
         self._chosen: dict[Distribution, int] = {}
@@ -129,6 +132,8 @@ class Packages:
         """Adds what the import of `name` needs. Raises `Unavailable`, and then adds nothing."""
         name = name.removesuffix(".*")
         if is_optional and (top_of(name) in _TOOLS or self.is_excluded(top_of(name))):
+            return
+        if self._replace_numba(top_of(name)):
             return
         has_failed = self._outcomes.get(name) is not None
         # An import that has failed while it was optional may succeed with stand-ins.
@@ -194,6 +199,13 @@ class Packages:
             *describe_fallbacks(self._guarded - self.tops, self._naming),
             *describe_version_conflicts(list(self._sent_bytes()), self._python_version, self._versions),
         ]
+
+    def _replace_numba(self, top: str) -> bool:
+        """Sends decorators that do nothing, if the module is Numba and they do nothing here too."""
+        is_replaced = top == "numba" and self._replaces_numba
+        if is_replaced:
+            self._include(_DISABLED_JIT)
+        return is_replaced
 
     def _sent_bytes(self) -> dict[Distribution, int]:
         """Returns the size of each chosen distribution of which any file is sent."""
@@ -389,7 +401,7 @@ class Packages:
         """
         Follows all imports of these modules, including the optional ones, through the files that are sent.
 
-        Imports of the runtime's packages are recorded in `libraries` and `imports`. With `adds_extras`, an
+        Imports of the runtime's packages are recorded in `imports`. With `adds_extras`, an
         imported module that is not sent is added if it can be, so that the importer behaves as it does here.
         """
         # The loop appends to this queue.
@@ -398,10 +410,9 @@ class Packages:
         for importer, importer_file in queue:
             for name, when in imports_of(importer_file, importer).items():
                 top = top_of(name)
-                if self._tracer.is_standard(top):
+                if self._tracer.is_standard(top) or self._replace_numba(top):
                     continue
                 if self._tracer.is_provided(top):
-                    self.libraries.add(top)
                     runs_while_loading = when < When.LATER and importer in sources
                     if runs_while_loading:
                         self.imports.add(name)
@@ -443,6 +454,13 @@ class Packages:
             if module and module.file and prefix not in self._explored:
                 sources[prefix] = module.file
         return sources
+
+
+def _is_jit_disabled() -> bool:
+    """Whether Numba's own switch is set. Once Numba is imported, the variable may no longer apply."""
+    if config := sys.modules.get("numba.core.config"):
+        return bool(config.DISABLE_JIT)
+    return os.environ.get("NUMBA_DISABLE_JIT") == "1"
 
 
 def _is_sent_if_named(path: str) -> bool:

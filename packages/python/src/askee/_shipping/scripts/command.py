@@ -23,7 +23,7 @@ from ..failing_calls import Unsupported
 from ..fallbacks import find_fallbacks
 from ..syntax import Import, list_imports
 from .parsing import PARSE_ERRORS, decode_source, describe_error, recover_imports
-from .unsupported import FailingCalls, find_failing_calls, may_avoid_calls, needs_numba
+from .unsupported import FailingCalls, find_failing_calls, may_avoid_calls
 
 #: Matches `import_module("a.b")` or `__import__("a.b")` anywhere in the text, even in a string for `exec`.
 #: The matched modules are sent, so a stricter pattern would change the keys of tasks.
@@ -68,7 +68,6 @@ class Checks(TypedDict):
     fallbacks: list[str]
     pitfalls: list[Pitfall]
     mayAvoidCalls: bool
-    needsNumba: bool
     failingCalls: list[FailingCalls]
 
 
@@ -112,9 +111,7 @@ def _skipped_checks() -> Checks:
     There are no findings, but `mayAvoidCalls` is true, because the unread code may end the script early.
     `checks=None` would make `askee run` try again with the volunteers' Python, as it does for newer syntax.
     """
-    return Checks(
-        methods=[], fallbacks=[], pitfalls=[], mayAvoidCalls=True, needsNumba=False, failingCalls=[]
-    )
+    return Checks(methods=[], fallbacks=[], pitfalls=[], mayAvoidCalls=True, failingCalls=[])
 
 
 def _distinct(imports: Iterable[Import]) -> list[ImportedName]:
@@ -132,7 +129,6 @@ def _check(tree: ast.Module, is_script: bool, table: Table) -> Checks:
         fallbacks=sorted(find_fallbacks(tree)),
         pitfalls=[Pitfall(line=line, advice=advice) for line, advice in limits.pitfalls(_unparse(tree))],
         mayAvoidCalls=may_avoid_calls(tree, nodes),
-        needsNumba=needs_numba(nodes),
         failingCalls=find_failing_calls(tree, table["unsupported"]) if is_script else [],
     )
 

@@ -6,7 +6,6 @@ Here a *call* is an expression in the source text, and a *step* is a statement o
 
 - `find_failing_calls` finds such calls, and tells whether every run of the script reaches them.
 - `may_avoid_calls` finds code, in the script or a module, that may skip or replace such a call.
-- `needs_numba` tells whether a file cannot run without Numba.
 """
 
 from __future__ import annotations
@@ -27,7 +26,7 @@ from ..failing_calls import (
     outer_calls,
     quote,
 )
-from ..syntax import called_name, imported_names, last_name
+from ..syntax import called_name, last_name
 
 #: Code that uses one of these names may end before a call, or may have replaced the function.
 _AVOIDING_NAMES = ("exit", "_exit", "quit", "SystemExit", "setattr", "patch", "exec")
@@ -107,22 +106,6 @@ def _is_avoiding_name(node: ast.AST) -> bool:
     """Whether a node spells one of `_AVOIDING_NAMES`, as in `exit`, `sys.exit` or `from sys import exit`."""
     name = node.name if isinstance(node, ast.alias) else last_name(node)
     return name in _AVOIDING_NAMES
-
-
-def needs_numba(nodes: Iterable[ast.AST]) -> bool:
-    """
-    Whether a file imports Numba without a fallback. An import that begins a `try` has one.
-
-    :param nodes: all nodes of the file, each before its children, as from `ast.walk`
-    """
-    guarded: set[ast.AST] = set()
-    for node in nodes:
-        if isinstance(node, ast.Try):
-            guarded.add(node.body[0])
-        for name in imported_names(node):
-            if name.partition(".")[0] == "numba" and node not in guarded:
-                return True
-    return False
 
 
 def _rebound_names(tree: ast.Module) -> set[str]:
