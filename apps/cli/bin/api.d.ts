@@ -78,6 +78,7 @@ export interface JobOptions {
   readonly f?: number
   readonly assurance?: 'strict' | 'audited' | 'adaptive'
   readonly inputDir?: readonly string[]
+  readonly absent?: readonly string[]
   readonly absoluteFiles?: readonly string[]
   readonly followLinks?: boolean
   readonly literal?: boolean

@@ -82,6 +82,8 @@ export class MockAgent {
   uploadBytesPerSecond = 0
   #socket = ''
   readonly #blocks = new Map<string, Buffer>()
+  /** By the indexes of the campaign and the task. */
+  readonly #rejections = new Map<string, { reason: string }[] | undefined>()
   readonly #stalled = new Set<number>()
   readonly #server = createServer((request, response) => {
     this.#handle(request).then(
@@ -168,15 +170,18 @@ export class MockAgent {
     const tasks = (this.requests[index]?.inputs ?? []).map((_, task) => ({
       ...(emptyValue(campaignOverviewSchema.shape.tasks.element) as object),
       index: task,
+      rejections: this.#rejections.get(`${index}/${task}`),
       result: this.reopened.includes(task) ? null : { output: '0'.repeat(64), trap: null, fuel: '1' },
     }))
     const confidence = this.confidence && { ...this.confidence, results: tasks.length }
     return { ...(emptyValue(campaignOverviewSchema) as object), tasks, ...(confidence && { confidence }) }
   }
 
-  #annotate(index: number, { job }: Partial<CampaignSubmission>): string {
+  #annotate(index: number, { job, rejections = [] }: Partial<CampaignSubmission> & { rejections?: { task: number; reason: string | null }[] }): string {
     const request = this.requests[index]
-    if (request && job?.unsentPaths) request.job = { ...request.job, unsentPaths: job.unsentPaths }
+    if (request && job?.isReportChecked) request.job = { ...request.job, isReportChecked: true }
+    for (const { task, reason } of rejections)
+      this.#rejections.set(`${index}/${task}`, reason === null ? undefined : [{ reason }])
     return ''
   }
 
@@ -260,7 +265,7 @@ export class MockAgent {
         format: job?.format,
         outputDir: job?.outputDir,
         unsent: job?.unsent,
-        unsentPaths: job?.unsentPaths,
+        isReportChecked: job?.isReportChecked,
       },
       ...counts,
       outcomes: { tasks: inputs.length, succeeded: 0, failed: 0, outputs: 0 },

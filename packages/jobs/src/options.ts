@@ -39,6 +39,8 @@ export interface RunOptions extends CampaignOptions, JobOptions {
   readonly env?: Readonly<Record<string, string>>
   /** Files and folders that every task finds at their absolute paths. */
   readonly absoluteFiles?: readonly string[]
+  /** Patterns for the paths and environment variables that tasks lack on purpose, although this computer has them. */
+  readonly absent?: readonly string[]
   /** Whether links may lead outside the named files and folders. */
   readonly followLinks?: boolean
   /** Patterns for the files that receive each task's standard output. */

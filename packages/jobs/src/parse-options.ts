@@ -45,6 +45,7 @@ const paths = z.array(path).describe('a list of paths')
 const inputs = paths.min(1).describe('a list of at least one path')
 
 const OTHER_SCHEMAS: Record<Exclude<Name, keyof typeof OPTION_RANGES>, z.ZodType> = {
+  absent: paths,
   absoluteFiles: paths,
   admit: oneOf(...ADMISSION_MODES),
   all: flag,

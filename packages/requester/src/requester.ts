@@ -1,3 +1,4 @@
+import { withRejections } from './campaigns/catalog.ts'
 import { Semaphore } from '@askee/compute-protocol/semaphore'
 import type { TransferStatus } from '@askee/compute-protocol/transfers'
 import {
@@ -277,14 +278,17 @@ class JournalingRequester implements Requester {
     const { journal, queue } = this.#started()
     const campaign = await this.#runCooperatively(this.#campaigns.read(id, journal))
     const overview = buildCampaignOverview(journal, campaign, this.#components.clock.now())
-    return { ...overview, ...queue.describe(overview.id) }
+    const rejections = journal.catalog.rejections(overview.id)
+    const tasks = overview.tasks.map((task) => withRejections(task, rejections))
+    return { ...overview, tasks, ...queue.describe(overview.id) }
   }
 
   task(id: CampaignId, index: number): TaskOverview {
     const campaign = this.#read(id)
     const task = campaign.state.tasks[index]
     if (task === undefined) throw new AskeeError('compute/unknown-task', `the job has no task ${index}`)
-    return buildTaskOverview(campaign, task, index)
+    const rejections = this.#started().journal.catalog.rejections(this.find(id), index)
+    return withRejections(buildTaskOverview(campaign, task, index), rejections)
   }
 
   async output(id: CampaignId, digest: Digest, range?: ByteRange): Promise<Uint8Array | undefined> {

@@ -6,7 +6,7 @@
 /** The limit for each list of paths in a report. */
 const MAX_REPORTED_PATHS = 100
 /** Matches the name of a finding. A path is in hexadecimal. */
-const FINDING = /^\.askee-report\/(?:(date|clock)|(missed|made|listed|moved|left)-((?:[0-9a-f]{2}){1,500}))$/
+const FINDING = /^\.askee-report\/(?:(date|clock)|(missed|made|listed|moved|left|variables)-((?:[0-9a-f]{2}){1,500}))$/
 
 /** It comes from volunteers. Relative paths start at the task's folder. */
 export interface TaskReport {
@@ -20,6 +20,8 @@ export interface TaskReport {
   readonly moved?: string[] | undefined
   /** Files that it left in /tmp, which are not returned. */
   readonly left?: string[] | undefined
+  /** The environment variables that a script's own code looked for in vain. */
+  readonly variables?: string[] | undefined
 }
 
 /** Separates the findings in an output from the files that the program created. Without findings, there is no report. */
@@ -34,6 +36,7 @@ export function extractReport<File extends { readonly path: string }>(
     listed: new Set<string>(),
     moved: new Set<string>(),
     left: new Set<string>(),
+    variables: new Set<string>(),
   }
   for (const file of all) {
     const [finding, clock, kind, hex = ''] = (sizeOf(file) === 0 && FINDING.exec(file.path)) || []

@@ -31,10 +31,7 @@ export function toCampaignOverviewView(
     assurance: report.assurance,
     resources: { fuel: String(fuel), memoryBytes, outputBytes, wallTimeMs: wallTime },
     ...(report.confidence && {
-      confidence: qualifyConfidence(
-        addConfidenceSummary({ ...report.confidence, corrected: [...report.confidence.corrected] }),
-        { hasWarnings: Boolean(entry.job?.unsentPaths?.length) },
-      ),
+      confidence: addConfidenceSummary({ ...report.confidence, corrected: [...report.confidence.corrected] }),
     }),
     submitted: report.submitted,
     ...entry,
@@ -61,6 +58,7 @@ export function toTaskOverviewView(task: TaskOverview): CampaignOverviewView['ta
     ...(task.tolerates !== undefined && { tolerates: task.tolerates }),
     ...(task.corrected && { corrected: true }),
     ...(task.withdrawn && { withdrawn: true }),
+    ...(task.rejections && { rejections: task.rejections }),
     result: task.result && { ...task.result, fuel: task.result.fuel.toString() },
   }
 }

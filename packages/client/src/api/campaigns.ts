@@ -15,6 +15,7 @@ import {
   campaignScheduleSchema,
   jobLabelsSchema,
   queueEntrySchema,
+  rejectionSchema,
   taskNamesSchema,
   taskRowsSchema,
   volunteerCountsSchema,
@@ -184,6 +185,8 @@ export const taskSchema = z.object({
   corrected: z.literal(true).optional(),
   /** Set if a previously accepted result was withdrawn, leaving the task `undecidable`. */
   withdrawn: z.literal(true).optional(),
+  /** Why the result, or some of its calls, must not be used. */
+  rejections: z.array(rejectionSchema).optional(),
 })
 
 /** How thoroughly a campaign's results were verified. */
@@ -304,6 +307,7 @@ export const resultStreamLineSchema = z.discriminatedUnion('type', [
     fuel: z.string().optional(),
     cpuTimeMs: taskSchema.shape.cpuTimeMs,
     corrected: taskSchema.shape.corrected,
+    rejections: taskSchema.shape.rejections,
     tolerates: taskSchema.shape.tolerates,
     /** The campaign's verification, if it was lowered after its submission. */
     lowered: z.object({ f: z.int(), engines: z.string().optional() }).optional(),
@@ -418,10 +422,15 @@ export const campaignRoutes = {
     response: campaignSummarySchema,
   }),
   annotateCampaign: post('/v1/campaigns/:id/annotate', {
-    summary: "Changes a campaign's labels, or whether the user has all its results",
+    summary: "Changes a campaign's labels, its rejected results, or whether the user has all its results",
     body: z.strictObject({
       job: jobLabelsSchema.exactOptional(),
       taskNames: taskNamesSchema.exactOptional(),
+      /** A reason of null withdraws a rejection. */
+      rejections: z
+        .array(rejectionSchema.extend({ task: z.int().min(0), reason: rejectionSchema.shape.reason.nullable() }))
+        .max(100_000)
+        .exactOptional(),
       fetched: z.boolean().exactOptional(),
     }),
     maxBodyBytes: MAX_BLOCK_BYTES,

@@ -40,7 +40,7 @@ export type JobTaskView = z.output<typeof jobTaskSchema>
 
 /** The tasks that failed for one cause. */
 const failureGroupSchema = z.object({
-  cause: z.enum([...taskFailureSchema.shape.cause.options, 'output', 'trap', 'exit']),
+  cause: z.enum([...taskFailureSchema.shape.cause.options, 'output', 'trap', 'exit', 'rejected']),
   /** The error code, the trap or the exit code. */
   code: z.string(),
   /** The most CPU time that one of them used. */

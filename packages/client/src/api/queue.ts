@@ -35,13 +35,29 @@ export const jobLabelsSchema = z.object({
   script: z.string().max(MAX_PATH_LENGTH).exactOptional(),
   /** Set once a script has received the results, if `some` or `all` of its values depend on the date. */
   receivedDates: z.enum(['some', 'all']).exactOptional(),
-  /** The client's warnings about paths that tasks lacked although it has them. Absent if it has looked up no path. */
-  unsentPaths: z.array(z.string().max(MAX_PATH_LENGTH)).max(10).exactOptional(),
+  /** Set once the client has looked up on its computer all that the tasks have missed. */
+  isReportChecked: z.boolean().exactOptional(),
 })
 export type JobLabelsView = z.output<typeof jobLabelsSchema>
 
 /** Each task's name. A task replaces the job's earlier task with the same name, whose name becomes null. */
 export const taskNamesSchema = z.array(z.string().max(MAX_PATH_LENGTH).nullable()).max(100_000)
+
+/** Why the researcher's computer does not accept a result on which the volunteers agree. Its task counts as failed. */
+export const rejectionSchema = z.object({
+  /** The place of a function's call in its task. Default: the whole task. */
+  call: z.int().min(0).optional(),
+  reason: z.string().min(1).max(MAX_PATH_LENGTH),
+})
+export type RejectionView = z.output<typeof rejectionSchema>
+
+/** Returns why one call of a task was rejected, or else the first reason of the whole task. */
+export function findRejection(
+  rejections: readonly RejectionView[] | undefined,
+  call?: number,
+): string | undefined {
+  return rejections?.find((one) => call === undefined || (one.call ?? call) === call)?.reason
+}
 
 /** Each task's row in its job's table of results. Volunteers never get it. */
 export const taskRowsSchema = z.object({

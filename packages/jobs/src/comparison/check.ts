@@ -138,13 +138,13 @@ export class NativeCheck implements AsyncDisposable {
   /**
    * Waits for the comparisons, and emits how many tasks were compared.
    * @param isSilent whether to emit only what the tasks have reported
-   * @returns false if a result differs or a task lacked a file, and the options make that an error
+   * @returns false if a result differs, and the options make that an error
    */
   async conclude({ isSilent = false } = {}): Promise<boolean> {
     const { definitions, options, context } = this.#job
     await this.#queue
-    const isComplete = this.reports.conclude()
-    if (isSilent) return isComplete
+    this.reports.conclude()
+    if (isSilent) return true
     const verdicts = [...this.#samples.values()].map(({ verdict }) => verdict)
     const differing = verdicts.filter(({ type }) => type === 'different').length
     const reasons = verdicts.flatMap((one) =>
@@ -155,16 +155,13 @@ export class NativeCheck implements AsyncDisposable {
       ? 'there is no python3 on the PATH'
       : 'name a build for this computer with --compare-with'
     const why = reasons[0] ?? (options.compare ? remedy : undefined)
-    const agreement = this.reports.hasUnsentPaths
-      ? 'not conclusive, because it had only the sent files too'
-      : 'no difference'
-    const outcome = differing === 0 ? agreement : `${differing} ${differing === 1 ? 'differs' : 'differ'}`
+    const outcome = differing === 0 ? 'no difference' : `${differing} ${differing === 1 ? 'differs' : 'differ'}`
     const rest = reasons.length === 0 ? '' : `; ${reasons.length} more could not be compared: ${why}`
     const isUnchecked = this.#samples
       .entries()
       .some(([task, { verdict }]) => verdict.type === 'same' && !this.reports.isChecked(task))
     const caveat =
-      isUnchecked && !this.reports.hasUnsentPaths
+      isUnchecked
         ? '. Both had only the sent files, and whether they needed others was not checked'
         : ''
     const text =
@@ -172,7 +169,7 @@ export class NativeCheck implements AsyncDisposable {
         ? `not compared with a native run${why === undefined ? '' : `: ${why}`}`
         : `${compared} of ${formatCount(definitions.length, 'task')} compared with a native run: ${outcome}${formatIgnored(verdicts)}${rest}${caveat}`
     context.emit(note('comparison', text))
-    return isComplete && (differing === 0 || options.compare !== 'error')
+    return differing === 0 || options.compare !== 'error'
   }
 
   /** Whether a warning has said that results may be wrong. Final after {@link conclude}. */

@@ -47,6 +47,8 @@ export interface CommonFilesInit {
   readonly isOwnOutput?: (path: string) => boolean
   /** Whether `names` is `files=` of a Python function: it has no patterns and no pipes, and a file has only one path. */
   readonly isFunction?: boolean
+  /** Whether that path is its base name, as for a program that Python sends. */
+  readonly hasBaseNames?: boolean
 }
 
 type Filter = (source: string) => boolean
@@ -124,7 +126,7 @@ export class CommonFiles {
     const files = (init.code ?? []).filter(({ path, source }) => this.#add(path, source))
     const piped: ProgramFile[] = []
     for (const typed of [...named, ...folders]) {
-      const [source, path] = [resolve(typed), toTaskPath(typed, root)]
+      const [source, path] = [resolve(typed), init.hasBaseNames ? basename(typed) : toTaskPath(typed, root)]
       // `../a/.env` and `../b/.env` have one base name, but their folders bring them too.
       const isTaken = (this.sourceOf(path) ?? source) !== source
       if (isTaken && privateFiles.findNamedFolder(source) !== undefined) continue

@@ -5,6 +5,10 @@ import { shellQuote } from '@askee/core'
 export interface Wording {
   /** The option that sends files. */
   readonly files: string
+  /** The option that declares a path or variable absent. */
+  readonly absent: string
+  /** The clause that tells the user to send an environment variable. */
+  readonly sendVariable: (name: string) => string
   readonly quote: (path: string) => string
   /** The sentence that tells the user to send a path. */
   readonly addFile: (path: string) => string
@@ -16,6 +20,8 @@ export interface Wording {
 
 export const COMMAND_WORDING: Wording = {
   files: '--files',
+  absent: '--absent',
+  sendVariable: (name) => `add --env ${name}="$${name}"`,
   quote: (path) => path,
   addFile: (path) => `Add --files ${shellQuote(path)}`,
   nameModule: (name) => `add the line "# askee: modules=${name}" to the script`,
@@ -26,6 +32,8 @@ const toPythonString = (path: string): string => `'${path.replaceAll(sep, '/').r
 
 export const FUNCTION_WORDING: Wording = {
   files: 'files=',
+  absent: 'absent=',
+  sendVariable: () => 'read it outside the function, and pass it as an argument or a global variable',
   quote: toPythonString,
   addFile: (path) => `Pass files=[${toPythonString(path)}]`,
   nameModule: (name) => `pass modules=[${toPythonString(name)}]`,

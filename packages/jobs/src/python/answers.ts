@@ -77,7 +77,7 @@ export async function readCallResults(
     task = await decodeOutcome('program', { output, trap })
   } catch (error) {
     if (errorCode(error) !== 'wasi/output') throw error
-    return [failed(errorText(error))]
+    return [failedCall(errorText(error))]
   }
   const encoded = task.output.files.find(({ path }) => path === ANSWER_FILE)?.bytes
   const failure = describeFailure(task)
@@ -86,9 +86,9 @@ export async function readCallResults(
 
   const decoded = encoded && orUndefined(() => decodePythonValue(encoded).value)
   const batchException = exceptionSchema.safeParse(decoded).data
-  if (batchException !== undefined) return [failed(batchException.summary, batchException.traceback)]
+  if (batchException !== undefined) return [failedCall(batchException.summary, batchException.traceback)]
   const answers = answersSchema.safeParse(decoded).data
-  if (answers === undefined) return [failed('the task has no valid answers')]
+  if (answers === undefined) return [failedCall('the task has no valid answers')]
 
   const { common, byCall } = groupFiles(task.output.files)
   const results = answers.map(({ outcome, stdout, stderr, callIndex }, offset) => {
@@ -97,7 +97,7 @@ export async function readCallResults(
     const files = withoutDuplicates(offset === 0 ? [...common, ...own] : own)
     const printed = stdout + stderr
     if (outcome instanceof Uint8Array) return returned(outcome, printed, files)
-    return failed(outcome.summary, printed + outcome.traceback, files)
+    return failedCall(outcome.summary, printed + outcome.traceback, files)
   })
   return results.map((result, offset) => {
     const report = toReport(answers.slice(offset, offset + 1))
@@ -161,7 +161,7 @@ const UNWRITABLE = /[^\P{Cc}\t\n\r]|\p{Cs}/gu
 /** The result of a call that returned a value. Its JSON takes the place of a program's standard output. */
 function returned(encoded: Uint8Array, printed: string, created: readonly ProgramFile[]): CallResult {
   const formatted = orUndefined(() => formatValue(encoded))
-  if (formatted === undefined) return failed("the volunteer's answer is not valid data")
+  if (formatted === undefined) return failedCall("the volunteer's answer is not valid data")
   const { json, cell, isPartial } = formatted
   const files = isPartial ? [...created, { path: VALUE_FILE, bytes: encoded }] : [...created]
   const output = { stdout: utf8(`${json}\n`), stderr: utf8(printed), files, exitCode: 0 }
@@ -180,7 +180,7 @@ function formatValue(encoded: Uint8Array): { json: string; cell: string; isParti
   }
 }
 
-function failed(summary: string, details = `${summary}\n`, files: ProgramFile[] = []): CallResult {
+export function failedCall(summary: string, details = `${summary}\n`, files: ProgramFile[] = []): CallResult {
   const output = { stdout: new Uint8Array(), stderr: utf8(details), files, exitCode: CALL_RAISED }
   return {
     outcome: { output, trap: null },

@@ -3,6 +3,7 @@
  * gets files for each item, named after its position, and a table with a row for each.
  */
 import { buffer } from 'node:stream/consumers'
+import { findRejection, type RejectionView } from '@askee/client'
 import { collectCampaignResults } from '../campaign/collect.ts'
 import type { Emit } from '../events.ts'
 import { discardResult } from '../results/doubt.ts'
@@ -17,7 +18,7 @@ import {
   isResultLost,
   warnAboutChanges,
 } from '../results/verify.ts'
-import { type CallResult, readCallResults } from './answers.ts'
+import { type CallResult, failedCall, readCallResults } from './answers.ts'
 import { isPositionsName, parsePositions } from './positions.ts'
 
 const TABLE_HEADER = ['item', 'status', 'value', 'output', 'error']
@@ -82,14 +83,16 @@ async function fetchPart(client: ResultSource, part: ResultPart, folder: ItemFol
   await collectCampaignResults(
     client,
     campaign,
-    async ({ index, trap, digest }, chunks) => {
+    async ({ index, trap, digest, rejections }, chunks) => {
       const taskName = part.names.get(index)
       if (taskName === undefined) return
-      const items = await splitIntoItems(taskName, await buffer(chunks), trap)
+      const items = await splitIntoItems(taskName, await buffer(chunks), trap, rejections)
       // This result may correct an earlier one.
       withdraw(index)
-      for (const { offset, position, result } of items)
-        folder.save(position, { key: `${digest}/${offset}`, campaign, index }, result)
+      for (const { offset, position, result } of items) {
+        const key = `${digest}/${offset}${findRejection(rejections, offset) ? '/rejected' : ''}`
+        folder.save(position, { key, campaign, index }, result)
+      }
       written.set(
         index,
         items.map(({ position }) => position),
@@ -104,14 +107,17 @@ export async function splitIntoItems(
   taskName: string,
   output: Uint8Array,
   trap: string | null,
+  rejections?: readonly RejectionView[],
 ): Promise<{ offset: number; position: number; result: CallResult }[]> {
   const results = await readCallResults(output, trap, Number.parseInt(taskName, 10))
   const positions = parsePositions(taskName, results.length)
   // A task that has failed as a whole has one result for all of its items.
   const isPerItem = results.length === positions.length
-  return positions.flatMap((position, offset) =>
-    position === null ? [] : [{ offset, position, result: results[isPerItem ? offset : 0] as CallResult }],
-  )
+  return positions.flatMap((position, offset) => {
+    const reason = findRejection(rejections, offset)
+    const result = reason === undefined ? (results[isPerItem ? offset : 0] as CallResult) : failedCall(reason)
+    return position === null ? [] : [{ offset, position, result }]
+  })
 }
 
 export function toItemResult(

@@ -24,7 +24,14 @@ const texts = z.array(text)
 const pairs = z.array(z.tuple([text, text]))
 /** The working directory, and the absolute paths of `files=`. */
 const filesSchema = z.object({ root: text, named: texts })
-const jobSchema = filesSchema.extend({ folder: text, sent: texts, withheld: texts })
+const jobSchema = filesSchema.extend({
+  folder: text,
+  sent: texts,
+  withheld: texts,
+  absent: texts,
+  /** Whether the tasks run a compiled program, which has its files under their base names. */
+  isProgram: z.boolean(),
+})
 
 const questionSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('runtime'), root: text, path: text.nullable() }),
@@ -37,6 +44,10 @@ const questionSchema = z.discriminatedUnion('type', [
     job: jobSchema.optional(),
     missed: texts,
     listed: texts,
+    variables: texts,
+    /** The local path of a program's input, and its name in the task. */
+    input: text.nullable(),
+    own: texts,
     created: texts,
     itemFolders: pairs,
   }),
@@ -132,7 +143,7 @@ class PythonHelper {
     return describeRuntime(await findRuntime(path, { emit, root: '.', usesStdio: false }))
   }
 
-  async #explain({ key, job, itemFolders, ...report }: Extract<Question, { type: 'paths' }>) {
+  async #explain({ key, job, itemFolders, input, own, ...report }: Extract<Question, { type: 'paths' }>) {
     if (job !== undefined) {
       const [oldest = ''] = this.#jobs.keys()
       if (this.#jobs.size >= MAX_JOBS) this.#jobs.delete(oldest)
@@ -140,14 +151,15 @@ class PythonHelper {
       const init = {
         names: job.named.filter((path) => existsSync(path)),
         isFunction: true,
+        hasBaseNames: job.isProgram,
         followLinks: true,
       }
       const common = await CommonFiles.find(init, createContext(job.root))
-      this.#jobs.set(key, new UnsentPaths(job.root, common, { type: 'function', ...job }))
+      this.#jobs.set(key, new UnsentPaths(job.root, common, { type: job.isProgram ? 'program' : 'function', ...job }, job.absent))
     }
     const paths = this.#jobs.get(key)
-    const files = { created: report.created, itemFolders: new Map(itemFolders) }
-    return paths && { explanation: paths.explain(report, files) }
+    const files = { input, own, created: report.created, itemFolders: new Map(itemFolders) }
+    return paths && { explanation: paths.judge(report, files) }
   }
 }
 

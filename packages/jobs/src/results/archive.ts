@@ -1,6 +1,6 @@
 /** Lists the files of a job's output folder without writing them. The agent reads each from its store when it is needed. */
 import { buffer } from 'node:stream/consumers'
-import type { CampaignOverviewView } from '@askee/client'
+import { type CampaignOverviewView, findRejection } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { type OutputPart, type OutputSource, sliceOutput, tryIndexProgramOutput } from '@askee/wasi'
 import {
@@ -23,7 +23,7 @@ export interface ResultFile extends OutputPart {
   readonly path: string
 }
 
-interface TaskState extends Pick<CampaignOverviewView['tasks'][number], 'cpuTimeMs'> {
+interface TaskState extends Pick<CampaignOverviewView['tasks'][number], 'cpuTimeMs' | 'rejections'> {
   readonly state: string
   readonly result: { readonly output: string; readonly trap: string | null } | null
   readonly failure?: { readonly message: string } | undefined
@@ -76,7 +76,7 @@ async function readTask(part: StoredPart, index: number, name: string): Promise<
       ? { entry }
       : { entry, content: toContent(readStoredOutput(part.outputDir, name)) }
   }
-  const { state, result, failure, cpuTimeMs } = part.tasks[index] ?? {}
+  const { state, result, failure, cpuTimeMs, rejections } = part.tasks[index] ?? {}
   if (!result)
     return { entry: undefined, abortReason: state === 'undecidable' ? failure?.message : undefined }
   const { trap } = result
@@ -87,7 +87,7 @@ async function readTask(part: StoredPart, index: number, name: string): Promise<
     program !== undefined && (program.exitCode !== null || (trap !== null && program.hasContent))
   const exitCode = isProgram ? program.exitCode : part.campaign.job?.format === 'program' ? null : 0
   return {
-    entry: { failure: describeFailure({ trap, output: { exitCode } }), cpuTimeMs },
+    entry: { failure: findRejection(rejections) ?? describeFailure({ trap, output: { exitCode } }), cpuTimeMs },
     content: isProgram
       ? program
       : { stdout: sliceOutput(source), stderr: sliceOutput(source, 0, 0), files: [] },
@@ -99,10 +99,10 @@ async function* listItemFiles(parts: readonly StoredPart[]): AsyncGenerator<Resu
   for (const part of parts) {
     if ('outputDir' in part) continue
     for (const [index, name] of part.names) {
-      const { result } = part.tasks[index] ?? {}
+      const { result, rejections } = part.tasks[index] ?? {}
       if (!result) continue
       const output = await buffer(sliceOutput(await openOutput(part, index, result.output)).read())
-      for (const { position, result: call } of await splitIntoItems(name, output, result.trap)) {
+      for (const { position, result: call } of await splitIntoItems(name, output, result.trap, rejections)) {
         const failure = describeFailure(call.outcome)
         items.set(position, toItemResult(position, call, failure))
         yield* layOut(String(position), toContent(call.outcome.output), failure === null)

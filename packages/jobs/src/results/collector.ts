@@ -1,3 +1,4 @@
+import { findRejection } from '@askee/client'
 import { errorCode } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import type { PreparedTask } from '@askee/wasi'
@@ -17,6 +18,7 @@ import {
   writeOutcome,
 } from './outputs.ts'
 import type { RunRecord, RunRecordEntry } from './record.ts'
+import { rejectionOf, rejectOutcome, setRejection } from './rejection.ts'
 import { describeWritten } from './verify.ts'
 
 interface CollectorPlan {
@@ -24,6 +26,17 @@ interface CollectorPlan {
   readonly options: Pick<RunOptions, 'outputDir' | 'okExit'>
   /** Called after a result has been stored or withdrawn. */
   readonly onResult?: (name: string) => void
+  /** Only the run that has sent the tasks can judge their results. Without it, the agent's rejections apply. */
+  readonly judge?: {
+    /** Returns why a successful result must not be used, if there is a reason. */
+    examine(name: string, output: TaskOutcome['output']): string | undefined
+    store(campaign: string, changes: RejectionChange[]): Promise<void>
+  }
+}
+
+export interface RejectionChange {
+  readonly task: number
+  readonly reason: string | null
 }
 
 /** Writes each accepted result of a run's campaigns to the output folder, exactly once. */
@@ -58,6 +71,22 @@ export class ResultCollector {
       const isDue =
         entry.failure === undefined || (correction !== undefined && correction !== entry.corrected)
       return isDue ? [name, entry] : undefined
+    }
+    const { judge, options } = this.#plan
+    const changes: RejectionChange[] = []
+    let storing = Promise.resolve()
+    /** Makes the folder and the agent agree on whether a written result is rejected. */
+    const shareRejection = ({ index, rejections }: AcceptedResult): void => {
+      const name = names.get(index) ?? ''
+      const entry = this.#record.entries.get(name)
+      const [own, stored] = [rejectionOf(entry), findRejection(rejections)]
+      if (entry?.campaign !== campaign || entry.failure === undefined || own === stored) return
+      if (judge === undefined) setRejection(this.#record, options.outputDir ?? '', name, stored)
+      // The changes that arrive during one request go together in the next.
+      else if (changes.push({ task: index, reason: own ?? null }) === 1) {
+        storing = storing.then(() => judge.store(campaign, changes.splice(0)))
+        storing.catch(() => undefined)
+      }
     }
     const take = async (result: AcceptedResult, pieces: OutputChunks): Promise<void> => {
       if (entryFor(result.index, result.corrected && result.digest) === undefined) return
@@ -98,9 +127,9 @@ export class ResultCollector {
       }
       this.#discard(name)
       if (corrected && corrected !== entry.corrected) this.#emit(describeRevision('corrected', name))
-      const failure = typeof ending === 'string' ? ending : this.#store(name, ending)
+      const verdict = typeof ending === 'string' ? { failure: ending } : this.#judge(name, ending, result)
       const written = typeof ending === 'string' ? undefined : describeWritten(ending)
-      this.#record.save([[name, { ...entry, failure, cpuTimeMs, corrected, tolerates, own, written }]])
+      this.#record.save([[name, { ...entry, beforeRejection: undefined, ...verdict, cpuTimeMs, corrected, tolerates, own, written }]])
       this.#plan.onResult?.(name)
     }
     const withdraw = (index: number): void => {
@@ -117,7 +146,9 @@ export class ResultCollector {
       this.#discard(name)
       this.#plan.onResult?.(name)
     }
-    await collectCampaignResults(client, campaign, take, { withdraw, reopen })
+    const takeAndShare: typeof take = (result, pieces) => take(result, pieces).then(() => shareRejection(result))
+    await collectCampaignResults(client, campaign, takeAndShare, { withdraw, reopen })
+    await storing
   }
 
   /** Emits a task's result, or its lack of one, unless that is known. */
@@ -155,6 +186,21 @@ export class ResultCollector {
       if (errorCode(error) === 'control/not-found') return undefined
       throw error
     }
+  }
+
+  /** Stores a task's outcome, as a failure if it is rejected. */
+  #judge(
+    name: string,
+    ending: TaskOutcome,
+    { rejections }: AcceptedResult,
+  ): Pick<RunRecordEntry, 'failure' | 'beforeRejection'> {
+    const { judge, options } = this.#plan
+    const own = describeFailure(ending)
+    const isSuccess = ignoreAcceptedExitCode(own, options.okExit) === null
+    const reason = isSuccess && (judge ? judge.examine(name, ending.output) : findRejection(rejections))
+    if (!reason) return { failure: this.#store(name, ending) }
+    const rejected = rejectOutcome(ending, reason, options.outputDir !== undefined)
+    return { failure: this.#store(name, rejected), beforeRejection: own }
   }
 
   /** Stores a task's outcome. Returns why the task failed, or null if it succeeded. */

@@ -47,6 +47,8 @@ const entrySchema = z.object({
     .optional(),
   /** Why the program failed, regardless of `--ok-exit`. Null if it succeeded; undefined until the result is written. */
   failure: z.string().nullable().optional(),
+  /** Set if the result was rejected. `failure` is then the reason, and this is its value without the rejection. */
+  beforeRejection: z.string().nullable().optional(),
   /** The CPU time that the task took, as reported by a volunteer. */
   cpuTimeMs: z.number().optional(),
   /** The digest of the new output, if the campaign found the first result wrong and replaced it. */
@@ -60,7 +62,7 @@ const entrySchema = z.object({
       files: z.array(z.tuple([z.string(), z.string()])).optional(),
       /** The digest of the standard error, unless it was empty. */
       stderr: z.string().optional(),
-      /** What the task has reported, so that a run which reuses the result repeats the warnings. */
+      /** What the task has reported, so that a run which reuses the result judges it again. */
       report: z
         .object({
           readDate: z.enum(['yes', 'possibly']).optional(),
@@ -68,6 +70,7 @@ const entrySchema = z.object({
           listed: pathsSchema,
           moved: pathsSchema,
           left: pathsSchema,
+          variables: pathsSchema,
         })
         .optional(),
     })

@@ -1,10 +1,11 @@
-/** Turns the reports of a job's tasks into warnings: docs/internals/execution.md, "What a task reports". */
+/** Judges the reports of a job's tasks: docs/internals/execution.md, "What a task reports". */
 import { dirname, resolve } from 'node:path'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
-import type { TaskReport } from '@askee/wasi'
+import type { ProgramOutput, TaskReport } from '@askee/wasi'
 import { type JobNotice, note, warning } from '../events.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import type { PlannedJob } from '../planning/plan.ts'
+import type { RunRecordEntry } from './record.ts'
 import { UnsentPaths } from './unsent-paths.ts'
 
 /** How many different paths are named. */
@@ -21,13 +22,19 @@ export interface Observation {
   readonly isPartial?: boolean
 }
 
+export function observe({ report, files }: ProgramOutput): Observation {
+  return { report, created: files.map(({ path }) => path) }
+}
+
+export function observeStored({ report, files = [] }: NonNullable<RunRecordEntry['written']>): Observation {
+  return { report, created: files.map(([path]) => path) }
+}
+
 interface Findings extends Pick<TaskReport, 'readDate'> {
   /** The task's name, escaped. */
   readonly name: string
-  /** Describes the first paths that the task lacked although this computer has them. */
-  readonly unsent: readonly string[]
-  /** Whether it has reported a path, and that was looked up on this computer. */
-  readonly isTested: boolean
+  /** Describes its use of a sent file by a name that this computer does not have. */
+  readonly alias: string | undefined
   /** The first path that it missed, and the first file that it left behind. */
   readonly missed: string | undefined
   readonly left: string | undefined
@@ -47,45 +54,48 @@ export class TaskReports {
     this.#job = job
   }
 
-  /** Examines a task's report, and warns at once if the task lacked a path. A later report replaces this one. */
-  add(
+  /** Returns why a task's successful result must be rejected, if it must. A later report replaces this one. */
+  judge(
     task: JobDefinition,
     resultName: string,
     { report = {}, created, isPartial = false }: Observation,
-  ): void {
-    const name = this.#job.definitions.length === 1 ? 'the task' : escapeTerminalText(resultName)
-    const { readDate, left = [], missed = [], listed = [], moved = [] } = report
+  ): string | undefined {
+    const { readDate, left = [], missed = [], listed = [], moved = [], variables = [] } = report
     // A job from the window must not reveal which files exist on the agent's computer.
     const mayTest = this.#job.options.isStaging !== true
-    const isTested = mayTest && missed.length + listed.length + moved.length > 0
-    const unsent = isTested ? this.#explain(task, report, created) : []
-    const isTruncated =
-      Math.max(missed.length, listed.length) >= MAX_REPORTED_PATHS ||
-      (isTested && this.#unsentPaths?.isTruncated === true)
-    const findings = { unsent, readDate, missed: missed[0], left: left[0], isTruncated, isPartial }
-    this.#findings.set(task, { name, isTested, ...findings })
-    for (const text of unsent) {
-      if (this.#emitted.has(text) || this.#emitted.size >= MAX_LISTED) continue
-      this.#emitted.add(text)
-      this.#job.context.emit(warning('missing-file', `${name} ${text}`))
-    }
+    const isTested = mayTest && missed.length + listed.length + moved.length + variables.length > 0
+    const paths = isTested ? this.#getUnsentPaths() : undefined
+    const { inputPaths = [], attached } = paths ? this.#job.invocation.commandOf(task) : {}
+    const reason = paths?.judge(
+      { ...report, variables: variables.filter((name) => Object.hasOwn(process.env, name)) },
+      { input: task.input.path, own: [...inputPaths, ...(attached?.keys() ?? [])], created },
+    )
+    this.#findings.set(task, {
+      name: this.#nameOf(resultName),
+      alias: paths?.findAlias(moved),
+      readDate,
+      missed: missed[0],
+      left: left[0],
+      isTruncated:
+        reason === undefined &&
+        (Math.max(missed.length, listed.length) >= MAX_REPORTED_PATHS || paths?.isTruncated === true),
+      isPartial,
+    })
+    return reason
   }
 
-  /** Returns the warnings about the paths that these tasks lacked, or undefined if no path was looked up for them. */
-  listUnsentPaths(tasks: readonly JobDefinition[]): string[] | undefined {
-    const tested = tasks.flatMap((task) => this.#findings.get(task) ?? []).filter(({ isTested }) => isTested)
-    if (tested.length === 0) return undefined
-    const warnings = new Map<string, string>()
-    for (const { name, unsent } of tested)
-      for (const text of unsent)
-        if (!warnings.has(text) && warnings.size < MAX_LISTED) warnings.set(text, `${name} ${text}`)
-    return [...warnings.values()]
+  /** Like {@link judge}, for a task that has failed anyway. What it lacked may be the cause, and is emitted as advice. */
+  add(task: JobDefinition, resultName: string, observation: Observation): void {
+    const text = this.judge(task, resultName, observation)
+    if (text === undefined || this.#emitted.has(text) || this.#emitted.size >= MAX_LISTED) return
+    this.#emitted.add(text)
+    this.#job.context.emit(note('missing-file', `${this.#nameOf(resultName)} ${text}`))
   }
 
   /** Whether a report has caused a warning that results may be wrong. */
   get hasWarnings(): boolean {
     const hasReadDate = this.#findings.values().some(({ readDate }) => readDate === 'yes')
-    return this.hasUnsentPaths || (hasReadDate && this.#job.source.isInterpreter)
+    return hasReadDate && this.#job.source.isInterpreter
   }
 
   /** Whether all paths that the task missed are known. */
@@ -94,24 +104,14 @@ export class TaskReports {
     return findings !== undefined && !findings.isTruncated && !findings.isPartial
   }
 
-  get hasUnsentPaths(): boolean {
-    return this.#findings.values().some(({ unsent }) => unsent.length > 0)
-  }
-
   /** Returns what the task is known to have done that may explain a difference from its native run. */
   describe(task: JobDefinition): string[] {
-    const { unsent = [], readDate } = this.#findings.get(task) ?? {}
-    return [
-      ...(unsent.length === 0 ? [] : ['the task lacked a file that this computer has']),
-      ...(readDate === 'yes' ? [`the task read the date, but ${SIMULATED_DATE}`] : []),
-    ]
+    const { readDate } = this.#findings.get(task) ?? {}
+    return readDate === 'yes' ? [`the task read the date, but ${SIMULATED_DATE}`] : []
   }
 
-  /**
-   * Emits each kind of finding once, with the number of its tasks.
-   * @returns false if a task lacked a path and the options make that an error
-   */
-  conclude(): boolean {
+  /** Emits each kind of finding once, with the number of its tasks. */
+  conclude(): void {
     const { context, options, source } = this.#job
     const emitOnce = (
       isWanted: (findings: Findings) => unknown,
@@ -122,9 +122,8 @@ export class TaskReports {
       if (first !== undefined) context.emit(describe(first.name + more, first))
     }
     emitOnce(
-      ({ unsent }) => unsent.length > 0,
-      (tasks) =>
-        warning('missing-file', `results may be wrong, because ${tasks} lacked files that this computer has`),
+      ({ alias }) => alias,
+      (tasks, { alias }) => warning('missing-file', `${tasks} ${alias}`),
     )
     emitOnce(
       ({ missed }) => options.isStaging && missed,
@@ -135,7 +134,7 @@ export class TaskReports {
         ),
     )
     emitOnce(
-      ({ isTruncated, unsent }) => isTruncated && unsent.length === 0,
+      ({ isTruncated }) => isTruncated,
       (tasks) =>
         note(
           'missing-file',
@@ -167,22 +166,20 @@ export class TaskReports {
           `${tasks} created a file that is not returned, such as ${escapeTerminalText(left)}. To get it, write it to a relative path, not to /tmp or the home folder`,
         ),
     )
-    return !this.hasUnsentPaths || options.compare !== 'error'
   }
 
-  #explain(task: JobDefinition, report: TaskReport, created: readonly string[]): string[] {
-    const { context, invocation, program, source } = this.#job
+  #nameOf(resultName: string): string {
+    return this.#job.definitions.length === 1 ? 'the task' : escapeTerminalText(resultName)
+  }
+
+  #getUnsentPaths(): UnsentPaths {
+    const { context, invocation, program, source, options } = this.#job
     this.#unsentPaths ??= new UnsentPaths(
       context.root,
       invocation.common,
       source.isInterpreter ? { type: 'script', folder: dirname(resolve(program)) } : { type: 'program' },
+      options.absent,
     )
-    const { inputPaths, attached } = invocation.commandOf(task)
-    const own = [...inputPaths, ...attached.keys()]
-    const files = { input: task.input.path, own, created }
-    // Each missed path gets its own explanation. The listings share one budget, so they are examined together.
-    const parts = [...(report.missed ?? []).map((path) => ({ missed: [path] })), { ...report, missed: [] }]
-    const texts = parts.flatMap((part) => this.#unsentPaths?.explain(part, files) ?? [])
-    return [...new Set(texts)].slice(0, MAX_LISTED)
+    return this.#unsentPaths
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Finds the paths that a task has missed although this computer has them, for programs, scripts and functions.
+ * Finds the paths and variables that a task has missed although this computer has them, for programs, scripts and functions.
  *
  * The paths come from volunteers. They are only tested and listed, never opened, and never on a network. A volunteer may also
  * invent one, so no message advises sending a path that looks private.
@@ -26,6 +26,10 @@ const CODE = /\.(?:py|pyc|ipynb|wasm)$/
 /** A task may have some of these entries as its own files. */
 const MAX_UNSENT_ENTRIES = 1000
 const MAX_MOVED_FILES = 10_000
+/** How many causes one failure names. */
+const MAX_CAUSES = 3
+/** A volunteer may report any text as a name. */
+const VARIABLE_NAME = /^[A-Za-z_]\w*$/
 const CREATED =
   'The task then created it, and cannot change a sent file. If it is an old output, move it away'
 const CAUTION =
@@ -72,6 +76,8 @@ export class UnsentPaths {
   readonly #common: CommonFiles
   readonly #code: JobCode
   readonly #mayTest: (path: string) => boolean
+  /** Whether the user has declared a local path, or a variable's name, absent. */
+  readonly #isAbsent: (path: string) => boolean
   readonly #listings = new LocalListings((path) => this.#mayReport(path))
   /** For each folder that every task has, the local folders that its files come from. */
   readonly #folders = new Map<string, Set<string>>()
@@ -87,8 +93,10 @@ export class UnsentPaths {
   readonly #intruders = new Map<string, string | undefined>()
   #isTruncated = false
 
-  constructor(root: string, common: CommonFiles, code: JobCode) {
+  /** @param absent the patterns of the option `absent` */
+  constructor(root: string, common: CommonFiles, code: JobCode, absent: readonly string[] = []) {
     this.#root = resolve(root)
+    this.#isAbsent = createAbsenceTest(this.#root, absent)
     this.#common = common
     this.#code = code
     this.#mayTest = createPathGuard(this.#root)
@@ -108,42 +116,60 @@ export class UnsentPaths {
     }
   }
 
-  /** Whether the last `explain` has examined only a part of a listing. */
+  /** Whether the last `judge` has examined only a part of a listing. */
   get isTruncated(): boolean {
     return this.#isTruncated
   }
 
-  /** Describes the first path that a task saw otherwise than this computer has it, as in "looked for a.csv, which …". */
-  explain({ missed = [], listed = [], moved = [] }: TaskReport, files: TaskFiles): string | undefined {
+  /**
+   * Returns why a task's result must be rejected, as in "looked for a.csv, which …", or undefined if it lacked nothing.
+   * @param report its `variables` must be only those that are set on this computer
+   */
+  judge(report: TaskReport, files: TaskFiles): string | undefined {
     this.#isTruncated = false
     this.#listings.renewBudget()
-    for (const path of missed) {
-      const text = this.#explainPackageFile(path) ?? this.#explainMissed(path, files)
-      const isCreated = text !== undefined && files.created.includes(toTaskName(path))
-      if (text !== undefined) return escapeTerminalText(isCreated ? `${text}. ${CREATED}` : text)
-    }
-    for (const path of listed) {
-      const text = this.#explainListed(path, files)
-      if (text !== undefined) return escapeTerminalText(text)
-    }
+    const causes = new Set<string>()
+    for (const cause of this.#listCauses(report, files))
+      if (cause !== undefined && causes.add(cause).size === MAX_CAUSES) break
+    if (causes.size === 0) return undefined
+    const remedy = `if tasks should lack it, name it in ${this.#common.wording.absent}`
+    return escapeTerminalText(`${[...causes].join('; it also ')}; ${remedy}`)
+  }
+
+  /** Describes the first of the base names that a task has used although the working directory has no such file. */
+  findAlias(moved: readonly string[]): string | undefined {
     for (const name of moved) {
-      const text = this.#explainBaseName(name)
-      if (text !== undefined) return escapeTerminalText(text)
+      const source = this.#common.sourceOf(name)
+      if (!source || !isWithin(source, this.#root) || tryRealPath(join(this.#root, name))) continue
+      const text = `used ${name}, which in a task is the file from ${this.#quote(source)}, although this folder has no ${name}. Use the file's own path`
+      return escapeTerminalText(text)
     }
     return undefined
   }
 
-  /** A file from outside the working directory has no other name in a task, so it counts only if it hides a local one. */
+  *#listCauses(report: TaskReport, files: TaskFiles): Generator<string | undefined> {
+    const { missed = [], listed = [], moved = [], variables = [] } = report
+    for (const path of missed) {
+      const text = this.#explainPackageFile(path) ?? this.#explainMissed(path, files)
+      yield text && files.created.includes(toTaskName(path)) ? `${text}. ${CREATED}` : text
+    }
+    for (const path of listed) yield this.#explainListed(path, files)
+    for (const name of moved) yield this.#explainBaseName(name)
+    for (const name of variables)
+      if (VARIABLE_NAME.test(name) && !this.#isAbsent(join(this.#root, name)))
+        yield `read the environment variable ${name}, which is set on this computer but was not sent. If volunteers may see its value, ${this.#common.wording.sendVariable(name)}`
+  }
+
+  /** Describes a base name under which a task has another file than the working directory. */
   #explainBaseName(name: string): string | undefined {
     const source = this.#common.sourceOf(name)
-    if (source === undefined) return undefined
+    if (source === undefined || this.#isAbsent(join(this.#root, name))) return undefined
     const local = tryRealPath(join(this.#root, name))
-    const isInside = isWithin(source, this.#root)
-    if (local === tryRealPath(source) || (local === undefined && !isInside)) return undefined
-    const start = `used ${name}, which in a task is the file from ${this.#quote(source)}`
-    if (local === undefined) return `${start}, although this folder has no ${name}. Use the file's own path`
-    const remedy = isInside ? this.#advise(local, this.#common.wording.addFile(name)) : 'Rename one of them'
-    return `${start}, and not this folder's ${name}. ${remedy}`
+    if (local === undefined || local === tryRealPath(source)) return undefined
+    const remedy = isWithin(source, this.#root)
+      ? this.#advise(local, this.#common.wording.addFile(name))
+      : 'Rename one of them'
+    return `used ${name}, which in a task is the file from ${this.#quote(source)}, and not this folder's ${name}. ${remedy}`
   }
 
   /** Describes a withheld file of a function's package, or a subfolder that has one. */
@@ -151,13 +177,14 @@ export class UnsentPaths {
     const path = reported.split(`${CODE_FOLDER}/`)[1]
     if (this.#code.type !== 'function' || !path?.includes('/')) return undefined
     if (!this.#code.withheld.some((one) => `${one}/`.startsWith(`${path}/`))) return undefined
+    if (this.#isAbsent(join(this.#root, path))) return undefined
     const { quote, nameModule } = this.#common.wording
     return `looked for ${quote(path)}, which ${WITHHELD} ${nameModule(packageOf(path))}`
   }
 
   #explainMissed(reported: string, { input, itemFolders }: TaskFiles): string | undefined {
     if (reported === TASK_HOME) return undefined
-    if (reported === this.#root)
+    if (reported === this.#root && !this.#isAbsent(reported))
       return `looked for the folder ${this.#quote(reported)} by its absolute path, which a task lacks. Use the relative path`
     const name = toRelative(reported)
     const candidates = this.#locate(reported)
@@ -236,7 +263,8 @@ export class UnsentPaths {
   /** Describes a path that a listing of the task's folder shows, but one of the working directory does not. */
   #explainMoved(pattern: string): string | undefined {
     const matches = createPathMatcher(pattern)
-    const moved = this.#moved.find(({ path }) => withFolders(path).some(matches))
+    const moved = this.#moved.find(
+({ path }) => withFolders(path).some(matches) && !this.#isAbsent(join(this.#root, path)))
     // A pattern that matches nothing here was written for the task's folder.
     if (moved === undefined || this.#listings.find(this.#root, pattern).next().done) return undefined
     const { files, quote } = this.#common.wording
@@ -316,7 +344,7 @@ export class UnsentPaths {
 
   /** Whether a task may lack a path. The job's own results and version control do not count. */
   #mayReport(path: string): boolean {
-    return this.#mayTest(path) && (this.#common.isWithheld(path) || !this.#common.skips(path))
+    return this.#mayTest(path) && !this.#isAbsent(path) && (this.#common.isWithheld(path) || !this.#common.skips(path))
   }
 
   /** Returns the remedy, or a caution if following it might publish a secret or a whole project. */
@@ -342,6 +370,16 @@ export function listMovedFiles({ mounted }: CommonFiles, root: string): MountedF
   return mounted.filter(
     ({ path, source }) => !path.includes('/') && !CODE.test(path) && source !== resolve(root, path),
   )
+}
+
+/** Returns a test of whether an absolute path, or a folder above it, matches one of the patterns. */
+function createAbsenceTest(root: string, patterns: readonly string[]): (path: string) => boolean {
+  // The working directory's own name is no pattern.
+  const fromRoot = (path: string): string => relative(root, resolve(root, path)).replaceAll(sep, '/') || '.'
+  const tests = patterns
+    .map((pattern) => fromRoot(pattern.replace(/^~(?=$|[/\\])/, () => homedir())))
+    .flatMap((pattern) => [createPathMatcher(pattern), (path: string) => path === pattern])
+  return (path) => tests.length > 0 && withFolders(fromRoot(path)).some((one) => one !== '..' && tests.some((test) => test(one)))
 }
 
 /** A task works in the root folder, so `/data` and `data` are the same path there. */

@@ -16,9 +16,8 @@ import { type Emit, note, warning } from '../events.ts'
 import type { JobHost } from '../host.ts'
 import { tryRealPath } from '../inputs/links.ts'
 import type { RunOptions } from '../options.ts'
-import type { JobDefinition } from '../planning/combinations.ts'
+import type { RejectionChange } from '../results/collector.ts'
 import type { RunRecord } from '../results/record.ts'
-import type { TaskReports } from '../results/reports.ts'
 
 const HEAD_START_MS = 3000
 
@@ -151,19 +150,26 @@ export class FolderJob {
     return `${summary} These figures include earlier results that this run replaced or did not use.`
   }
 
-  /** Stores the warnings about each campaign's tasks with the agent, so that a later fetch repeats them. */
-  async storeUnsentPaths(
-    tasksByCampaign: ReadonlyMap<string, readonly { readonly job: JobDefinition }[]>,
-    reports: TaskReports,
-  ): Promise<void> {
+  /** Stores this run's verdicts with the agent, so that a later fetch and the window apply them too. */
+  async storeRejections(id: string, rejections: RejectionChange[]): Promise<void> {
+    if (this.#foreign.has(id)) return
+    await this.#client.annotateCampaign(id, { rejections }).catch((error: unknown) => {
+      // An older agent stores no rejections.
+      if (errorCode(error) !== 'control/bad-request') throw error
+    })
+  }
+
+  /**
+   * Marks the campaigns of which this run has examined every report.
+   * @param campaigns the campaign of each of the run's tasks
+   */
+  async markChecked(campaigns: readonly (string | undefined)[]): Promise<void> {
     const entries = Map.groupBy(this.#record.entries.values(), ({ campaign }) => campaign)
-    for (const [id, tasks] of tasksByCampaign) {
-      const unsentPaths = reports.listUnsentPaths(tasks.map(({ job }) => job))
-      if (id === '' || unsentPaths === undefined || this.#foreign.has(id)) continue
-      // A run of only some of the campaign's tasks cannot clear the others.
-      if (unsentPaths.length === 0 && tasks.length < (entries.get(id)?.length ?? 0)) continue
+    for (const [id = '', { length }] of Map.groupBy(campaigns, (one) => one)) {
+      const all = entries.get(id) ?? []
+      if (this.#foreign.has(id) || length < all.length || !all.some(({ written }) => written?.report)) continue
       // Without the label, a later fetch says that the paths were not checked.
-      await this.#client.annotateCampaign(id, { job: { unsentPaths } }).catch(() => undefined)
+      await this.#client.annotateCampaign(id, { job: { isReportChecked: true } }).catch(() => undefined)
     }
   }
 

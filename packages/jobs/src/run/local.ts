@@ -41,6 +41,8 @@ import {
   writeOutcome,
 } from '../results/outputs.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
+import { rejectOutcome } from '../results/rejection.ts'
+import { observe } from '../results/reports.ts'
 import { describeTask } from '../results/rows.ts'
 import { type ResultsTableRow, writeResultsTable } from '../results/table.ts'
 import { findDifferingFile, isResultLost } from '../results/verify.ts'
@@ -126,7 +128,16 @@ export async function runLocally(
       const input = encode(job, job.input.read())
       // The entry matches no task, so a verified result replaces this one.
       if (named !== undefined) reserveResultNames([named], record, outputDir, emit)
-      const result = await executeTask(executor, input)
+      const executed = await executeTask(executor, input)
+      const name =
+        tasks[i]?.name ??
+        ([job.input.path && relative(context.root, job.input.path), job.label].filter(Boolean).join() ||
+          'output')
+      const hasFailed = ignoreAcceptedExitCode(describeFailure(executed.ending), okExit) !== null
+      const observation = observe(executed.ending.output)
+      const reason = hasFailed ? undefined : nativeCheck.reports.judge(job, name, observation)
+      const isSaved = named !== undefined && outputDir !== undefined
+      const result = reason ? { ...executed, ending: rejectOutcome(executed.ending, reason, isSaved) } : executed
       const failure =
         named === undefined || outputDir === undefined
           ? describeFailure(result.ending)
@@ -135,10 +146,6 @@ export async function runLocally(
       report(plan, job, result, failure, wanted === undefined ? jobs.length - chosen.length : 0, emit)
       const { output } = result.ending
       const isSuccess = ignoreAcceptedExitCode(failure, okExit) === null
-      const name =
-        tasks[i]?.name ??
-        ([job.input.path && relative(context.root, job.input.path), job.label].filter(Boolean).join() ||
-          'output')
       emit({
         type: 'result',
         index: i,
@@ -158,14 +165,11 @@ export async function runLocally(
         const folder = join(outputDir, isSuccess ? `${name}.files` : `${name}.failed/files`)
         emit(note('written-files', describeFiles(output.files, folder)))
       }
-      if (plan.isObserved)
-        nativeCheck.reports.add(job, name, {
-          report: output.report,
-          created: output.files.map(({ path }) => path),
-        })
+      if (reason) emit(note('task-failed', `${escapeTerminalText(name)}: ${reason}`))
+      if (hasFailed) nativeCheck.reports.add(job, name, observation)
       if (isSuccess) nativeCheck.offer(job, name, () => output)
       else {
-        if (failure !== OUT_OF_TIME) nativeCheck.offerFailure(job, name, failure ?? '')
+        if (!reason && failure !== OUT_OF_TIME) nativeCheck.offerFailure(job, name, failure ?? '')
         exitCode ||= output.exitCode || 1
         failures++
       }

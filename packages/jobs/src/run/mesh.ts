@@ -34,8 +34,10 @@ import { ResultCollector } from '../results/collector.ts'
 import { discardResult, withdrawDoubtedResults } from '../results/doubt.ts'
 import { confirmFetched } from '../results/fetch.ts'
 import { lockFolder } from '../results/folder-lock.ts'
-import { createFileSaver, emitOutput, ignoreAcceptedExitCode } from '../results/outputs.ts'
+import { createFileSaver, emitOutput, ignoreAcceptedExitCode, type TaskOutcome } from '../results/outputs.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
+import { rejectionOf } from '../results/rejection.ts'
+import { observe, observeStored } from '../results/reports.ts'
 import { describeTask, toTaskRows } from '../results/rows.ts'
 import { isResultsTable, writeResultsTable } from '../results/table.ts'
 import { detectFileChange, detectResultChange, warnAboutChanges } from '../results/verify.ts'
@@ -43,7 +45,7 @@ import { adoptCampaigns, type Batch, findPendingBatches, splitIntoBatches } from
 import { FolderJob } from './folder-job.ts'
 import { IncompleteTasks, type PrepareWhole } from './incomplete.ts'
 import { lowerRunningCampaigns } from './lowering.ts'
-import { reconcileEntry } from './reconcile.ts'
+import { judgeAgain, reconcileEntry } from './reconcile.ts'
 import { formatSummary, reportProblems } from './report.ts'
 
 export interface MeshRunPlan extends CampaignPlan {
@@ -171,7 +173,12 @@ class MeshRun {
       this.#incomplete.update(task)
       this.onResult(task)
     }
-    this.#collector = new ResultCollector({ ...plan, onResult }, record, emit)
+    const judge = {
+      examine: (name: string, output: TaskOutcome['output']) =>
+        plan.nativeCheck.reports.judge((byName.get(name) as PlannedTask).job, name, observe(output)),
+      store: this.#job.storeRejections.bind(this.#job),
+    }
+    this.#collector = new ResultCollector({ ...plan, onResult, judge }, record, emit)
   }
 
   announce(task: PlannedTask): void {
@@ -185,11 +192,9 @@ class MeshRun {
     const { job, name } = task
     if (this.#incomplete.has(task)) return
     this.announce(task)
+    if (rejectionOf(this.entryOf(task)) !== undefined) return
     const { failure, written, isObserved } = this.entryOf(task) ?? {}
-    if (isObserved && written !== undefined) {
-      const created = written.files?.map(([path]) => path) ?? []
-      this.#plan.nativeCheck.reports.add(job, name, { report: written.report, created })
-    }
+    if (isObserved && written && failure !== null) this.#plan.nativeCheck.reports.add(job, name, observeStored(written))
     if (this.#isOutdated(task)) return
     const { outputDir = '', okExit } = this.#plan.options
     const error = ignoreAcceptedExitCode(failure, okExit)
@@ -212,6 +217,7 @@ class MeshRun {
   async resume(): Promise<void> {
     const { outputDir, okExit, retryFailed } = this.#plan.options
     if (outputDir !== undefined) {
+      for (const task of this.#tasks) judgeAgain(task, this.#record, this.#plan.nativeCheck.reports, outputDir, okExit)
       this.#record.save(
         this.#tasks.flatMap((task) => reconcileEntry(task, this.entryOf(task), outputDir, okExit)),
       )
@@ -490,8 +496,7 @@ class MeshRun {
     reportProblems(run, this.#plan, this.#collector, this.#emit)
     warnAboutChanges(this.changedFiles, this.#emit)
     const isAcceptable = await this.#plan.nativeCheck.conclude()
-    const byCampaign = Map.groupBy(this.#tasks, (task) => this.entryOf(task)?.campaign ?? '')
-    await this.#job.storeUnsentPaths(byCampaign, this.#plan.nativeCheck.reports)
+    await this.#job.markChecked(this.#tasks.map((task) => this.entryOf(task)?.campaign))
     const hasSuccess = ended.some(({ failure }) => failure === null)
     const confidence = await this.#job.summarize(
       this.#tasks.flatMap((task) => this.entryOf(task)?.campaign || []),

@@ -63,8 +63,8 @@ export interface JobLabels {
   readonly script?: string
   /** Set once a script has received the results, if `some` or `all` of its values depend on the date. */
   readonly receivedDates?: 'some' | 'all'
-  /** The client's warnings about paths that tasks lacked although it has them. Absent if it has looked up no path. */
-  readonly unsentPaths?: string[]
+  /** Set once the client has looked up on its computer all that the tasks have missed. */
+  readonly isReportChecked?: boolean
 }
 
 /** Each task's name, or null if a later campaign of the job has a task with that name, which replaces it. */
@@ -76,10 +76,19 @@ export interface TaskRows {
   readonly rows: { position: number; input: string | null; cells: string[] }[]
 }
 
+/** Why the researcher's computer does not accept a result on which the volunteers agree. Its task counts as failed. */
+export interface Rejection {
+  /** The place of a function's call in its task. Default: the whole task. */
+  readonly call?: number | undefined
+  readonly reason: string
+}
+
 /** A change to what is recorded about a campaign. Omitted fields and labels stay as they are. */
 export interface CampaignAnnotation {
   readonly job?: JobLabels
   readonly taskNames?: TaskNames
+  /** A reason of null withdraws a rejection. */
+  readonly rejections?: readonly { task: number; call?: number | undefined; reason: string | null }[]
   /** Whether the user has all results. Ignored while the campaign runs. */
   readonly fetched?: boolean
 }
@@ -271,6 +280,7 @@ export interface TaskProgress {
 export interface TaskOverview extends Omit<TaskReport, 'result'> {
   /** The accepted result, with the digest of the output in place of its bytes. */
   readonly result: (Omit<TaskResult, 'output'> & { readonly output: Digest }) | null
+  readonly rejections?: Rejection[]
 }
 
 /** An accusation that a node misbehaved in this campaign, with the signed evidence. */

@@ -1,6 +1,6 @@
-import { BoundedMap, type CampaignId, type Digest, type Timestamp } from '@askee/core'
+import { BoundedMap, type CampaignId, type Digest, getOrInsert, type Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
-import type { CampaignAnnotation, JobLabels, TaskNames, TaskOutcomes, TaskRows } from '../api.ts'
+import type { CampaignAnnotation, JobLabels, Rejection, TaskNames, TaskOutcomes, TaskOverview, TaskRows } from '../api.ts'
 import { failureToReport } from '../coordinator/leases/failures.ts'
 import type { CoordinatorState } from '../coordinator/state/state.ts'
 import type { TaskRecord } from '../coordinator/state/task.ts'
@@ -9,6 +9,7 @@ import type { TaskRecord } from '../coordinator/state/task.ts'
 const EXIT_HEADER = [0, 4, 0, 0, 0]
 export const EXIT_RECORD_BYTES = EXIT_HEADER.length + 4
 const MAX_CACHED_NAMES = 16
+const WHOLE_TASK = -1
 
 interface CatalogEntry {
   readonly job?: JobLabels
@@ -17,9 +18,11 @@ interface CatalogEntry {
   /** The nonzero exit codes, by output. */
   readonly exitCodes: Map<Digest, number>
   readonly replaced: ReadonlySet<number>
+  /** By task index. */
+  readonly rejections: Map<number, Rejection[]>
 }
 
-/** The part of the journal that no decision depends on: each campaign's job, task names and exit codes. */
+/** The part of the journal that no decision depends on: each campaign's job, task names, exit codes and rejections. */
 export class JobCatalog {
   readonly #database: Database
   readonly #cache = new Map<CampaignId, CatalogEntry>()
@@ -64,16 +67,40 @@ export class JobCatalog {
     return new Map(codes.map(({ digest, code }) => [digest, code]))
   }
 
-  annotate(id: CampaignId, { job, taskNames, fetched }: CampaignAnnotation): void {
+  rejections(id: CampaignId, task?: number): Map<number, Rejection[]> {
+    const rows = this.#database
+      .prepare('SELECT task, call, reason FROM rejections WHERE campaign = ? AND task BETWEEN ? AND ?')
+      .all(id, task ?? 0, task ?? Number.MAX_SAFE_INTEGER) as { task: number; call: number; reason: string }[]
+    const byTask = new Map<number, Rejection[]>()
+    for (const { task, call, reason } of rows)
+      getOrInsert(byTask, task, () => []).push(call === WHOLE_TASK ? { reason } : { call, reason })
+    return byTask
+  }
+
+  annotate(id: CampaignId, { job, taskNames, fetched, rejections = [] }: CampaignAnnotation): void {
     const write = (sql: string, value: unknown) => this.#database.prepare(sql).run(JSON.stringify(value), id)
     this.#database.transaction(() => {
       this.#discardSummary(id)
       if (job) write('UPDATE campaigns SET labels = ? WHERE id = ?', { ...this.get(id).job, ...job })
       if (fetched !== undefined) write('UPDATE campaigns SET fetched = ? WHERE id = ?', Number(fetched))
       if (taskNames) write('INSERT OR REPLACE INTO task_names (names, campaign) VALUES (?, ?)', taskNames)
+      for (const { task, call = WHOLE_TASK, reason } of rejections) {
+        const sql =
+          reason === null
+            ? 'DELETE FROM rejections WHERE campaign = @id AND task = @task AND call = @call'
+            : 'INSERT OR REPLACE INTO rejections VALUES (@id, @task, @call, @reason)'
+        this.#database.prepare(sql).run({ id, task, call, ...(reason !== null && { reason }) })
+      }
     })()
     if (taskNames) this.#fewNames.delete(id)
-    this.evict(id)
+    if (job || taskNames || fetched !== undefined) this.evict(id)
+    // Reading the whole entry again after each rejected task would take quadratic time.
+    const cached = this.#cache.get(id)?.rejections
+    for (const task of new Set(rejections.map(({ task }) => task))) {
+      const present = this.rejections(id, task).get(task)
+      if (present) cached?.set(task, present)
+      else cached?.delete(task)
+    }
   }
 
   /** Marks the campaign's tasks that have one of these names as replaced. Returns whether there were any. */
@@ -109,18 +136,25 @@ export class JobCatalog {
       ...(ended !== null && { ended }),
       ...(fetched === 1 && { fetched: true }),
       exitCodes: this.exitCodes(id),
+      rejections: this.rejections(id),
       replaced: new Set(this.taskNames(id)?.flatMap((name, index) => (name === null ? index : []))),
     }
   }
 }
 
+export function withRejections(task: TaskOverview, byTask: CatalogEntry['rejections']): TaskOverview {
+  const rejections = task.result && byTask.get(task.index)
+  return rejections ? { ...task, rejections } : task
+}
+
 export function hasTaskFailed(
-  { job, exitCodes }: CatalogEntry,
+  { job, exitCodes, rejections }: CatalogEntry,
   state: CoordinatorState,
   task: TaskRecord,
 ): boolean {
   const { outcome } = task
   if (outcome?.kind !== 'accepted') return outcome !== null && failureToReport(state, task) !== undefined
+  if (rejections.has(task.index)) return true
   const code = job?.format === 'task' ? undefined : exitCodes.get(outcome.vote.output)
   return outcome.vote.trap !== null || (code !== undefined && !job?.okExit?.includes(code))
 }

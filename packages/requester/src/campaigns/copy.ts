@@ -54,6 +54,9 @@ export async function copyCampaign(
     // Deleting the copy loses nothing that the original lacks, so it counts as fetched.
     journal.catalog.annotate(id, { taskNames: state.tasks.map(() => null), fetched: true })
     journal.calls.copy(source, id)
+    database
+      .prepare('INSERT INTO rejections SELECT ?, task, call, reason FROM rejections WHERE campaign = ?')
+      .run(id, source)
   })
   // The copy exists only after `commit`. The next start deletes the rows that a failure or a crash leaves.
   database.prepare('INSERT INTO orphans VALUES (?)').run(id)

@@ -60,7 +60,7 @@ export class JobQueue {
     const { journal, clock } = this.#ctx
     const summary = buildCampaignSummary(campaign, clock.now())
     const entry = journal.catalog.get(summary.id)
-    const { exitCodes: _, replaced: __, ...recorded } = entry
+    const { exitCodes: _, replaced: __, rejections: ___, ...recorded } = entry
     const { admission } = campaign.state.config
     const lostBlocks = summary.state === 'running' ? this.#blocks.lost(this.#ctx.blocks, summary.id) : []
     return {

@@ -115,6 +115,7 @@ const CAMPAIGN_TABLES = Object.entries({
   documents: 'digest',
   exit_codes: 'digest',
   records: 'key',
+  rejections: 'task',
   task_names: 'campaign',
   task_rows: 'campaign',
 })

@@ -195,4 +195,12 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
     version: 17,
     sql: 'CREATE TABLE task_rows (campaign TEXT PRIMARY KEY, content TEXT NOT NULL) STRICT;',
   },
+  {
+    // Why the researcher's computer has rejected a result. `call` is -1 for the whole task.
+    version: 18,
+    sql: `CREATE TABLE rejections (
+      campaign TEXT NOT NULL, task INTEGER NOT NULL, call INTEGER NOT NULL, reason TEXT NOT NULL,
+      PRIMARY KEY (campaign, task, call)
+    ) STRICT;`,
+  },
 ]

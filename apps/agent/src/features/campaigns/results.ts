@@ -92,6 +92,7 @@ async function resultOf(
     withdrawn,
     own,
     lowered,
+    rejections,
     tolerates = 0,
   }: TaskOverview,
 ): Promise<ResultStreamLineView> {
@@ -109,6 +110,7 @@ async function resultOf(
     ...(corrected && { corrected }),
     ...(own && { own }),
     ...(lowered && { lowered }),
+    ...(rejections && { rejections }),
   }
   return { type: 'accepted', index, trap, digest, output, fuel: `${result.fuel}`, tolerates, ...details }
 }

@@ -54,9 +54,10 @@ export function tabulateTasks(
 }
 
 function failureOf(
-  { result, failure, cpuTimeMs }: TaskOverview,
+  { result, failure, cpuTimeMs, rejections }: TaskOverview,
   error: CampaignProgressView['errors'][number] | undefined,
 ): Failure | undefined {
+  if (rejections?.[0]) return { cause: 'rejected', code: rejections[0].reason }
   if (error === undefined) return failure
   const { exitCode, stderr } = error
   if (!result?.trap) return { cause: 'exit', code: String(exitCode), stderr }

@@ -31,7 +31,7 @@ export const JOB_OPTION_GROUPS = {
   'Common options:':
     '--each --input --params --sweep --files --wait --output-dir --time --memory-mb --name --local --dry-run',
   'Inputs and the program:':
-    '--input-dir --no-header --decimal-comma --no-decimal-comma --literal --placeholder --absolute-files --follow-links --env --runtime',
+    '--input-dir --no-header --decimal-comma --no-decimal-comma --literal --placeholder --absolute-files --absent --follow-links --env --runtime',
   'Where results go:': '--results --return',
   'Failures and repeated runs:':
     '--retry-failed --max-failures --ok-exit --task --all --resend --idempotency-key',

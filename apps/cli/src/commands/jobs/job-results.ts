@@ -1,5 +1,5 @@
 /** `askee results` for jobs whose tasks have names, exit codes, error output and files. */
-import type { CampaignOverviewView, ControlClient } from '@askee/client'
+import { type CampaignOverviewView, type ControlClient, findRejection } from '@askee/client'
 import { AskeeError, errorCode, errorText, shellQuote } from '@askee/core'
 import {
   adviseOnFailedTasks,
@@ -93,8 +93,8 @@ export async function waitForPart(client: ControlClient, part: JobPart): Promise
   await collectCampaignResults(
     client,
     id,
-    async ({ index, trap }, pieces) => {
-      const { stderr, ...ending } = await readEnding(part, job?.okExit, pieces, trap)
+    async ({ index, trap, rejections }, pieces) => {
+      const { stderr, ...ending } = await readEnding(part, job?.okExit, pieces, findRejection(rejections) ?? trap)
       endings.set(index, stderr && examined++ < MAX_EXAMINED_FAILURES ? { ...ending, stderr } : ending)
     },
     { withdraw: (index) => void endings.delete(index) },
@@ -243,7 +243,9 @@ export async function printTaskStream(
     if (index === undefined) continue
     assertHasStream(part, stream)
     const { id } = part.campaign
-    const { result, failure, reason } = (await client.overview(id)).tasks[index] ?? {}
+    const { result, failure, reason, rejections } = (await client.overview(id)).tasks[index] ?? {}
+    const rejection = stream === 'stdout' ? findRejection(rejections) : undefined
+    if (rejection !== undefined) throw new AskeeError('cli/no-data', `task ${name} failed: ${rejection}`)
     if (result) return printStream(part, await client.output(id, result.output), result.trap, stream)
     const why = failure
       ? `${failure.message}. To see what it writes until then, repeat its askee run with: --local --task ${shellQuote(name)}`

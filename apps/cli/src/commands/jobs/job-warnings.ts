@@ -31,13 +31,12 @@ export function assessJob(parts: readonly EndedPart[], rows: readonly ResultRow[
   }
 }
 
-/** Only the run that sent the job knows which local file a path stands for. It leaves its findings in a label. */
+/** Only the run that sent the job knows which local file a path stands for. It rejects the results that lacked one. */
 function listWarnings(parts: readonly EndedPart[]): string[] {
   const reportsOf = ({ names, endings }: EndedPart) =>
     [...names.keys()].flatMap((index) => endings.get(index)?.report ?? [])
-  const unsent = new Set(parts.flatMap(({ campaign }) => campaign.job?.unsentPaths ?? []))
-  const lines = [...unsent].slice(0, MAX_LISTED).map((text) => `warning: results may be wrong: ${text}`)
-  const unchecked = parts.filter(({ campaign }) => campaign.job?.unsentPaths === undefined)
+  const lines: string[] = []
+  const unchecked = parts.filter(({ campaign }) => campaign.job?.isReportChecked !== true)
   const missed = [...new Set(unchecked.flatMap(reportsOf).flatMap((report) => report.missed ?? []))]
   if (missed.length > 0) {
     const more = missed.length > MAX_LISTED ? ` and ${missed.length - MAX_LISTED} more` : ''

@@ -327,8 +327,8 @@ async function printTasks(
       if (task === undefined) continue
       writeStdout(separator)
       separator = ','
-      if (event.type === 'undecidable' || !task.result) {
-        writeStdout(JSON.stringify(task))
+      if (event.type === 'undecidable' || !task.result || task.rejections) {
+        writeStdout(JSON.stringify(task.rejections ? { ...task, result: null } : task))
         continue
       }
       const { output: _, ...result } = task.result

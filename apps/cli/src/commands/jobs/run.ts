@@ -80,6 +80,11 @@ export function runProgramCommand(): Command {
       '--absolute-files <file...>',
       'like --files, but tasks find them at their absolute paths, which volunteers see',
     )
+    .option(
+      '--absent <pattern>',
+      'a path or environment variable that tasks lack on purpose, although you have it; can be repeated',
+      collectOptionValues,
+    )
     .option('--follow-links', 'also send what links lead to outside the named files and folders')
     .option(
       '--output-dir <directory>',
