@@ -286,6 +286,7 @@ export class MockAgent {
         index,
         trap,
         cpuTimeMs: 1500,
+        rejections: this.#rejections.get(`${campaign}/${index}`),
         ...this.verification,
         digest: digestOf(output),
         output: Buffer.from(output).toString('base64'),

@@ -1,4 +1,4 @@
-import { chmodSync, existsSync, mkdirSync } from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { createControlClient } from '@askee/client'
 import { concat, utf8 } from '@askee/core'
 import {
@@ -61,23 +61,36 @@ async function createStudy(files: Record<string, string>, findings: (folder: str
 }
 
 describe.skipIf(process.platform === 'win32')("the reports of a script's tasks", () => {
-  it('WSM-12 name a file that was not sent without a comparison, also when the result is reused', async () => {
+  it('WSM-12 fail a task that lacked a file, until that is declared absent or sent', async () => {
     const { run, agent, at } = await createStudy({ 'study/data/a.csv': '7' }, () => [
       `missed-${hex('data/a.csv')}`,
     ])
-    const expected =
-      'warning: n=2 looked for data/a.csv, which exists on this computer but was not sent. Add --files data/a.csv'
-    expect((await run()).text).toContain(expected)
-    const { text, isSuccess } = await run({ compare: 'error', compareWith: at('native') })
-    expect(text).toContain(expected)
-    expect(text).toContain('3 of 5 tasks compared with a native run: not conclusive')
-    expect([isSuccess, agent.requests.length]).toEqual([false, 1])
+    const expected = 'n=2: looked for data/a.csv, which exists on this computer but was not sent. Add --files data/a.csv'
+    for (const [absent, isDelivered] of [[[], false], [['d*'], true], [['other'], false]] as const) {
+      const { text, isSuccess } = await run({ absent })
+      expect([isSuccess, existsSync(at('study/out/n=2.out'))]).toEqual([isDelivered, isDelivered])
+      expect(text.includes(expected)).toBe(!isDelivered)
+      expect(readFileSync(at('study/out/results.csv'), 'utf8').includes('failed')).toBe(!isDelivered)
+    }
+    expect(agent.requests).toHaveLength(1)
+    expect((await run({ files: ['data'] })).isSuccess).toBe(true)
+    expect(agent.requests).toHaveLength(2)
+  })
+
+  it('WSM-12 fail a task that read a variable which is set here, and never show its value', async () => {
+    vi.stubEnv('DETECTION_LIMIT', 'private')
+    onTestFinished(() => void vi.unstubAllEnvs())
+    const { run } = await createStudy({}, () => ['UNSET_HERE', 'DETECTION_LIMIT'].map((name) => `variables-${hex(name)}`))
+    const { text } = await run()
+    expect(text).toMatch(/n=2: read the environment variable DETECTION_LIMIT, .* --env DETECTION_LIMIT=/)
+    expect(text).not.toMatch(/private|UNSET_HERE/)
+    expect((await run({ absent: ['DETECTION_*'] })).isSuccess).toBe(true)
   })
 
   it.for([
     ['/data', 'looked for data, which'],
-    ['/other/a.csv', 'Add --files FOLDER/other\n'],
-    ['../other/a.csv', 'Add --files FOLDER/other\n'],
+    ['/other/a.csv', 'Add --files FOLDER/other;'],
+    ['../other/a.csv', 'Add --files FOLDER/other;'],
     ['FOLDER/other/a.csv', 'Add --absolute-files FOLDER/other/a.csv'],
     ['.env', 'It may hold secrets'],
     ['data/api_key.txt', 'It may hold secrets'],
@@ -92,14 +105,14 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
     const { run } = await createStudy({ 'study/data/a.csv': '1', 'study/data/.env': '1' }, () => [
       `missed-${hex('data/.env')}`,
     ])
-    expect((await run({ files: ['data'] })).text).toContain('n=2 looked for data/.env, which is withheld')
+    expect((await run({ files: ['data'] })).text).toContain('n=2: looked for data/.env, which is withheld')
   })
 
   it('WSM-12 name an entry that a glob would have matched', async () => {
     const files = { 'study/data/a.csv': '1', 'study/data/b.txt': '2', 'study/data/c.csv': '3' }
     const { run } = await createStudy(files, () => [`listed-${hex('data//*.csv')}`])
     expect((await run({ files: ['data/a.csv'] })).text).toContain(
-      'n=2 listed data/*.csv, but data/c.csv was not sent',
+      'n=2: listed data/*.csv, but data/c.csv was not sent',
     )
   })
 
@@ -114,7 +127,7 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
   it.for([
     [
       'c.txt',
-      "n=2 used c.txt, which in a task is the file from data/c.txt, and not this folder's c.txt. Add --files c.txt",
+      "n=2: used c.txt, which in a task is the file from data/c.txt, and not this folder's c.txt. Add --files c.txt",
     ],
     [
       'a.csv',
@@ -169,7 +182,7 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
       `left-${hex(name)}`,
     ])
     const { text } = await run()
-    expect(text).toMatch(/n=2 looked for a.*n=2 created a file/s)
+    expect(text).toMatch(/n=2: looked for a.*n=2 created a file/s)
     expect(text).not.toContain('\u001b')
   })
 
@@ -224,7 +237,7 @@ it.runIf(program && process.platform !== 'win32')(
     const { run, write } = await createStudy({ 'study/2': '7' }, () => [])
     write('study/p.wasm', program as Uint8Array)
     const { text } = await run({ all: true }, 'p.wasm', ['cat', './{n}'])
-    expect(text).toContain('warning: n=2 looked for 2, which exists on this computer but was not sent')
+    expect(text).toContain('looked for 2, which exists on this computer but was not sent')
   },
 )
 

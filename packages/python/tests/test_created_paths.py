@@ -5,7 +5,7 @@ import unittest
 
 from support.scripts import run_with_prelude
 
-#: Gives the researcher `old/a.txt` and `a.txt`. `check` prints the first path in each call's warning.
+#: Gives the researcher `old/a.txt` and `a.txt`. `check` prints the first path in each call's error.
 PRELUDE = """
 import glob, logging, re, shutil, sqlite3
 from pathlib import Path
@@ -15,9 +15,8 @@ os.mkdir("old")
 for name in ("old/a.txt", "a.txt"):
     Path(name).write_text("7")
 def check(*ways, **options):
-    unsent = askee._client.sent_files.UnsentPaths(options.get("files", []))
     for result in unchecked(lambda way: way() and None, ways, batch_size=len(ways), **options):
-        text = result.error or unsent.explain(result) or "silent"
+        text = result.error or "silent"
         print(re.sub(r".*'(.*?)',? (which|was not sent).*", r"\\1", text))
 def write(name="a.txt", mode="w"):
     open(name, mode).close()

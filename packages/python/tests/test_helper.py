@@ -11,7 +11,8 @@ class Helper(unittest.TestCase):
         script = """
             from askee._client import helper
             def attempt():
-                unchecked(lambda name: os.path.exists(name), ["b.py"], files=["a.py"]).values()
+                (result,) = unchecked(lambda name: os.path.exists(name), ["b.py"], files=["a.py"])
+                warned.append(result.error)
                 return helper._helper.process
             unchecked(abs, [1]).values()
             print(helper._helper)

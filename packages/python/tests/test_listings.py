@@ -1,4 +1,4 @@
-"""Tests that askee.map warns of exactly those entries that a call's listing lacked (WSM-12)."""
+"""Tests that askee.map fails a call for exactly those entries that its listing lacked (WSM-12)."""
 
 import contextlib
 import os
@@ -95,11 +95,10 @@ class Tasks(unittest.TestCase):
             for name in ("a.csv", "b.txt"):
                 pathlib.Path(name).touch()
             for pattern in ("*.csv", "*.txt"):
-                unchecked(lambda pattern: glob.glob(pattern), [pattern], files=["a.csv"]).values()
-                print(*warned)
+                print(next(unchecked(lambda pattern: glob.glob(pattern), [pattern], files=["a.csv"])).error)
         """
         sent, unsent = run_with_prelude(script)
-        self.assertEqual(sent, "")
+        self.assertEqual(sent, "None")
         self.assertIn("'b.txt' was not sent", unsent)
 
     def test_neither_a_task_nor_the_native_run_lists_askees_own_files(self):

@@ -168,22 +168,22 @@ class Reports(unittest.TestCase):
 
 
 class Unsent(unittest.TestCase):
-    def test_an_item_outside_the_sample_gets_a_warning_and_no_agreement_is_reported(self):
+    def test_an_item_outside_the_sample_fails_unless_the_path_is_declared_absent(self):
         script = """
             names = ["none"] * 9
             names[2] = "data/a.py"
-            results = askee.map(lambda name: os.path.exists(name), names, local=True)
-            results.values()
-            print(*warned, results.comparison["summary"], sep="\\n")
+            for absent in ([], ["other"], ["data"], ["*/*.py"]):
+                results = askee.map(lambda name: os.path.exists(name), names, local=True, absent=absent)
+                print(*(f"{one.index}: {one.error}" for one in results if one.error), *warned)
         """
-        warning, summary = run(script, **{"data/a": ""})
-        self.assertIn("was not sent. Pass files=['data/a.py']", warning)
-        self.assertRegex(summary, r"^1 of 9 results may be wrong. For item 2, .*\]\.$")
+        unsent, other, folder, pattern = run(script, **{"data/a": ""})
+        self.assertRegex(unsent, r"^2: .* was not sent. Pass files=\['data/a.py'\].* absent=$")
+        self.assertEqual((other, folder, pattern), (unsent, "", ""))
 
     def test_a_file_beside_that_of_an_item_is_named(self):
         script = """
-            unchecked(lambda path: path.with_name("index.py").exists(), [askee.File("data/a.py")]).values()
-            print(*warned)
+            (result,) = unchecked(lambda path: path.with_name("index.py").exists(), [askee.File("data/a.py")])
+            print(result.error)
         """
         (warning,) = run(script, **{"data/a": "", "data/index": ""})
         self.assertRegex(warning, "'data/index.py'.*askee.File")
@@ -205,13 +205,12 @@ class Unsent(unittest.TestCase):
             for name in ("a.json", "credentials.json"):
                 pathlib.Path("data", name).touch()
             item = askee.File("data/a.json")
-            unchecked(lambda path: path.with_name("credentials.json").exists(), [item]).values()
-            unchecked(lambda name: os.listdir(name), ["data"], files=["data/a.json"]).values()
-            print(*warned, sep="\\n")
+            print(next(unchecked(lambda path: path.with_name("credentials.json").exists(), [item])).error)
+            print(next(unchecked(lambda name: os.listdir(name), ["data"], files=["data/a.json"])).error)
         """
         beside, listed = run(script)
         for warning in (beside, listed):
-            self.assertRegex(warning, "may be wrong.*credentials.json.*volunteers can read what is sent$")
+            self.assertRegex(warning, "credentials.json.*volunteers can read what is sent; if")
 
     def test_a_withheld_file_of_a_package_is_named_with_its_remedy(self):
         script = """
@@ -219,14 +218,14 @@ class Unsent(unittest.TestCase):
                 pathlib.Path("site-packages/tune", name).write_text("1")
             import tune
             for name in ("keys.json", "secrets.toml", "absent.toml"):
-                unchecked(tune.has, [name]).values()
+                print(next(unchecked(tune.has, [name])).error)
             print(*unchecked(tune.has, ["keys.json"], modules=["tune"]).values(), *warned, sep="\\n")
         """
         source = "import os\ndef has(name): return os.path.exists(os.path.join(__path__[0], name))"
-        named, keys, settings = run(script, **{"site-packages/tune/__init__": source})
-        self.assertEqual(named, "True")
-        self.assertRegex(keys, r"may be wrong.*'tune/keys.json'.*modules=\['tune'\]")
-        self.assertRegex(settings, r"may be wrong.*'tune/secrets.toml'.*modules=\['tune'\]")
+        keys, settings, absent, named = run(script, **{"site-packages/tune/__init__": source})
+        self.assertEqual((absent, named), ("None", "True"))
+        self.assertRegex(keys, r"'tune/keys.json'.*modules=\['tune'\]")
+        self.assertRegex(settings, r"'tune/secrets.toml'.*modules=\['tune'\]")
 
     def test_a_sent_file_that_was_missed_is_named_by_its_relative_path(self):
         with tempfile.TemporaryDirectory() as folder:

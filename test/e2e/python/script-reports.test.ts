@@ -36,7 +36,7 @@ const notices: string[] = []
 const results = new Map<string, { stdout: string; stderr: string; files: string[] }>()
 
 function emit(event: JobEvent): void {
-  if ('code' in event && /^(?:missing-file|read-date|unreturned-file)$/.test(event.code))
+  if ('code' in event && /^(?:task-failed|read-date|unreturned-file)$/.test(event.code))
     notices.push(event.message)
   if (event.type !== 'result') return
   const { stdout, stderr, files } = event.read()
@@ -59,9 +59,8 @@ afterAll(() => rmSync(root, { recursive: true }))
 
 it('WSM-12 a script reports an unsent folder, the date and a lost file, and nothing else', () => {
   expect(notices).toEqual([
-    expect.stringMatching(/^case=glob looked for unsent, .* Add --files unsent$/),
-    expect.stringMatching(/^case=database looked for old.db, /),
-    expect.stringContaining('because case=glob and 1 other task lacked files'),
+    expect.stringMatching(/^case=glob: looked for unsent, .* Add --files unsent;/),
+    expect.stringMatching(/^case=database: looked for old.db, /),
     expect.stringMatching(/^case=error and 1 other task read the date/),
     expect.stringMatching(/^case=home created .* \/tmp\/table.csv/),
   ])

@@ -3,7 +3,6 @@ import {
   type CampaignOverviewView,
   type ConsentView,
   type NodeStatusView,
-  qualifyConfidence,
   queueEntrySchema,
 } from '@askee/client'
 import type { ConsentEntry } from '@askee/consent'

@@ -18,8 +18,6 @@ export interface Observation {
   readonly report?: TaskReport | undefined
   /** The paths of the files that the task created. */
   readonly created: readonly string[]
-  /** Whether only the task's beginning was observed. */
-  readonly isPartial?: boolean
 }
 
 export function observe({ report, files }: ProgramOutput): Observation {
@@ -40,7 +38,6 @@ interface Findings extends Pick<TaskReport, 'readDate'> {
   readonly left: string | undefined
   /** Whether a list of paths, or the repetition of a listing, has reached its limit. */
   readonly isTruncated: boolean
-  readonly isPartial: boolean
 }
 
 export class TaskReports {
@@ -58,7 +55,7 @@ export class TaskReports {
   judge(
     task: JobDefinition,
     resultName: string,
-    { report = {}, created, isPartial = false }: Observation,
+    { report = {}, created }: Observation,
   ): string | undefined {
     const { readDate, left = [], missed = [], listed = [], moved = [], variables = [] } = report
     // A job from the window must not reveal which files exist on the agent's computer.
@@ -79,7 +76,6 @@ export class TaskReports {
       isTruncated:
         reason === undefined &&
         (Math.max(missed.length, listed.length) >= MAX_REPORTED_PATHS || paths?.isTruncated === true),
-      isPartial,
     })
     return reason
   }
@@ -101,7 +97,7 @@ export class TaskReports {
   /** Whether all paths that the task missed are known. */
   isChecked(task: JobDefinition): boolean {
     const findings = this.#findings.get(task)
-    return findings !== undefined && !findings.isTruncated && !findings.isPartial
+    return this.#job.isObserved === true && findings !== undefined && !findings.isTruncated
   }
 
   /** Returns what the task is known to have done that may explain a difference from its native run. */

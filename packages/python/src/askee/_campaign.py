@@ -6,7 +6,7 @@ import warnings
 import weakref
 from collections.abc import Callable, Collection, Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import Any, NamedTuple
 
 from ._agent import Agent
 from ._client import interrupts as _interrupts
@@ -26,6 +26,21 @@ _MAX_PROJECT_NOTICES = 20
 _project_notices: set[str] = set()
 #: When each agent was last asked for a report because a campaign had ended. Each call of an executor can be one.
 _last_final_report: weakref.WeakKeyDictionary[Agent, float] = weakref.WeakKeyDictionary()
+
+
+class Origin(NamedTuple):
+    """Where the agent has a result."""
+
+    campaign: str
+    task: int
+    #: The reasons for which the task's calls were rejected when it was read. None stands for the whole task.
+    rejections: Mapping[int | None, str]
+    #: The place of a function's call in its task.
+    call: int | None = None
+
+    @property
+    def rejection(self) -> str | None:
+        return self.rejections.get(self.call, self.rejections.get(None))
 
 
 @dataclass(frozen=True)
@@ -59,6 +74,11 @@ class Result:
     #: The paths that the call looked for in vain, and the folders that it listed. They are untrusted.
     _missed_paths: tuple[str, ...] = field(default=(), repr=False, compare=False)
     _listed_folders: tuple[str, ...] = field(default=(), repr=False, compare=False)
+    #: The environment variables that the researcher's code looked for in vain. They are untrusted too.
+    _missed_variables: tuple[str, ...] = field(default=(), repr=False, compare=False)
+    #: Describes what the task lacked although this computer has it.
+    _rejection: str | None = field(default=None, repr=False, compare=False)
+    _origin: Origin | None = field(default=None, repr=False, compare=False)
     _exit_code: int | None = field(default=None, repr=False, compare=False)
     _fuel: int = field(default=0, repr=False, compare=False)
 
@@ -245,7 +265,9 @@ class Campaign(Iterator[Result], Queued):
         else:
             output = base64.b64decode(line["output"])
         trap = self._advice.get(line["trap"], line["trap"])
-        return replace(decode_task(output, self._is_program, trap), index=index, input=given, _fuel=int(line.get("fuel", 0)))
+        origin = Origin(self.id, index, {one.get("call"): one["reason"] for one in line.get("rejections", ())})
+        task = decode_task(output, self._is_program, trap)
+        return replace(task, index=index, input=given, _fuel=int(line.get("fuel", 0)), _origin=origin)
 
     def _advise(self, failure: Mapping[str, str]) -> str:
         return str(self._advice.get(failure["code"], self._advice.get(failure["cause"], "")))
@@ -340,7 +362,8 @@ def decode_task(output: bytes, is_program: bool, trap: str | None) -> Result:
         # With f = 0 a single volunteer can send anything. That must not cost the other results.
         return Result(0, None, error=str(malformed))
     error = _exit_text(ending) if trap is None else escape_controls(trap)
-    return Result(0, None, ending.stdout, ending.stderr, ending.files, error, _exit_code=ending.exit_code, _missed_paths=tuple(ending.missed_paths))
+    result = Result(0, None, ending.stdout, ending.stderr, ending.files, error, _exit_code=ending.exit_code)
+    return replace(result, _missed_paths=tuple(ending.missed_paths), _listed_folders=tuple(ending.listed_folders))
 
 
 def _exit_text(ending: ProgramOutput) -> str | None:

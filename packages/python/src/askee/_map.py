@@ -24,6 +24,7 @@ def map(  # type: ignore[misc]
     args: Sequence[str] = (),
     placeholder: str = "{}",
     files: Iterable[str | os.PathLike[str]] = (),
+    absent: Iterable[str | os.PathLike[str]] = (),
     modules: Iterable[Any] = (),
     exclude_modules: Iterable[Any] = (),
     runtime: str | os.PathLike[str] | None = None,
@@ -74,6 +75,8 @@ def map(  # type: ignore[misc]
         file's name replaces the placeholder
     :param files: files that every run can read. A function finds files and folders at their relative paths. A
         program finds small files by their base names. A folder's hidden and key-like files are sent only if you list them too
+    :param absent: patterns for the paths and environment variables that runs lack on purpose. A run fails if it
+        looks for any other that this computer has
     :param modules: packages to send whole, whatever their size. Your own modules, and the installed pure-Python
         packages that the function imports, are sent automatically
     :param exclude_modules: packages that are never sent. A job that always imports one is refused

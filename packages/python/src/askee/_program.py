@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 from ._errors import AskeeError
 
 _EXIT, _STDOUT, _STDERR, _FILE = range(4)
-#: The names of its empty files are a script's findings, as in packages/wasi/src/report.ts.
+#: The names of its empty files are a task's findings, as in packages/wasi/src/report.ts.
 _REPORT_FOLDER = ".askee-report/"
-_MISSED_PATH = re.compile(r"\.askee-report/missed-((?:[0-9a-f]{2}){1,500})")
+_FINDING = re.compile(r"\.askee-report/(missed|made|listed)-((?:[0-9a-f]{2}){1,500})")
 
 
 @dataclass
@@ -19,8 +19,17 @@ class ProgramOutput:
     files: dict[str, bytes] = field(default_factory=dict)
     #: None if the program ended in a trap.
     exit_code: int | None = None
-    #: The paths that a script looked for in vain. They are untrusted.
-    missed_paths: list[str] = field(default_factory=list)
+    #: The paths that the task looked for in vain, and the folders that it listed, as ordered sets. They are untrusted.
+    missed_paths: dict[str, None] = field(default_factory=dict)
+    listed_folders: dict[str, None] = field(default_factory=dict)
+
+    def add_finding(self, kind: str, path: str) -> None:
+        paths = self.listed_folders if kind == "listed" else self.missed_paths
+        if kind == "made":
+            # A compiled program may test for a path before it creates it.
+            paths.pop(path, None)
+        else:
+            paths[path] = None
 
 
 def read_output(output: bytes) -> ProgramOutput:
@@ -42,8 +51,8 @@ def read_output(output: bytes) -> ProgramOutput:
                 path, made = _file_of(content)
                 if made or not path.startswith(_REPORT_FOLDER):
                     ending.files[path] = made
-                elif missed := _MISSED_PATH.fullmatch(path):
-                    ending.missed_paths.append(bytes.fromhex(missed[1]).decode(errors="replace"))
+                elif found := _FINDING.fullmatch(path):
+                    ending.add_finding(found[1], bytes.fromhex(found[2]).decode(errors="replace"))
         elif kind == _EXIT and length == 4:
             if is_whole:
                 (ending.exit_code,) = struct.unpack("<i", content)

@@ -111,6 +111,8 @@ def route(segments, body):
             return list(reversed(campaigns.values()))
         case ["campaigns", campaign, "annotate"]:
             campaigns[campaign]["job"].update(body.get("job", {}))
+            for change in body.get("rejections", ()):
+                campaigns[campaign]["rejections"][change["task"], change.get("call")] = change["reason"]
         case ["campaigns", campaign, "cancel"]:
             campaigns[campaign]["state"] = "cancelled"
     return campaigns[segments[1]]
@@ -132,6 +134,7 @@ def submit(request):
         "inputs": inputs,
         "files": request["program"]["shared"],
         "outputs": {},
+        "rejections": {},
     }
     sent.append(sum(len(task["positions"]) for task in request["tasks"]))
     return {"id": campaign_id, "kind": "program"}
@@ -146,7 +149,9 @@ def stream_results(_self, path):
             outputs[index] = compute(campaign, stdin)
         if index in outputs:
             output = base64.b64encode(outputs[index])
-            yield {"type": "accepted", "index": index, "trap": None, "output": output}
+            stored = campaign["rejections"].items()
+            rejections = [{"call": call, "reason": why} for (task, call), why in stored if task == index and why]
+            yield {"type": "accepted", "index": index, "trap": None, "output": output, "rejections": rejections}
         else:
             yield {"type": "undecidable", "index": index, "reason": "cancelled"}
     if campaign["state"] == "running":

@@ -116,7 +116,7 @@ class JobLabels(TypedDict, total=False):
     #: Nonzero exit codes that count as success.
     okExit: list[int]
     #: The warnings about paths that tasks lacked. Absent if the client has looked up no path.
-    unsentPaths: list[str]
+    isReportChecked: bool
 
 
 class FoundCampaign(TypedDict):

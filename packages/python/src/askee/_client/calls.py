@@ -27,10 +27,10 @@ from .comparison.sample import Sample
 from .group_campaigns import GroupCampaigns
 from .history import remember
 from .job import Job
-from .path_label import store_warnings
 from .positions import Positions
 from .preparation import Prepared, create_shipment, identify_group, prepare, start_sample
 from .progress import Progress
+from .rejections import mark_checked, store_rejections, with_origins
 from .runtime import Runtime, find_runtime
 from .sent_files import user_files
 from .tailoring import missed_package
@@ -106,6 +106,8 @@ class Calls:
             self._finish()
             return None
         results = [self._check(result) for result in self._unchecked]
+        if self._campaigns is not None:
+            store_rejections(self._campaigns.submitter.agent, results)
         self._unchecked = None
         self._note_delivery(results)
         return results
@@ -154,7 +156,7 @@ class Calls:
         # The results of the items without a position are dropped, so a placeholder suffices for them.
         inputs = [(-1, None) if at is None else (at, self._items[at].value) for at in positions]
         if has_answers(task):
-            return read_answers(task.files, inputs, self._shipment.classes)
+            return with_origins(task, read_answers(task.files, inputs, self._shipment.classes))
         error = task.error or "no answer"
         return [Result(position, value, error=error, _is_own_failure=False) for position, value in inputs]
 
@@ -162,7 +164,9 @@ class Calls:
 
     def _check(self, result: Result) -> Result:
         """Returns the result, with a warning or as a failure if it cannot be trusted."""
-        result = self._job.check_paths(result)
+        result = self._job.unsent_paths.check(result)
+        if result._rejection is not None:
+            return result
         is_comparable = self._campaigns is None or result.index not in self._campaigns.incomparable
         if self._sample is not None and is_comparable:
             result = self._sample.check(result)
@@ -174,8 +178,7 @@ class Calls:
         has_all_results = bool(results) and not self._open
         self._has_reported_paths |= any(one._missed_paths or one._listed_folders for one in results)
         if has_all_results and self._has_reported_paths:
-            # Another thread may add an explanation meanwhile.
-            store_warnings(self.campaigns, self._job.comparison.unsent.copy().values())
+            mark_checked(self.campaigns)
         if self._campaigns is not None:
             self._campaigns.note_delivery(results, is_last=has_all_results and not self._rounds.is_cancelled)
 
@@ -323,7 +326,7 @@ class _Rounds:
             current.incomplete.append(batch)
             return []
         if task.error is None or _has_reported_exception(task):
-            return self._read_results(current, batch, task.files)
+            return with_origins(task, self._read_results(current, batch, task.files))
         may_split = len(batch.items) > 1 and current.splits < _MAX_SPLITS and task._is_own_failure
         if (may_split or current.is_overdue) and not self.is_cancelled:
             current.failed.append(batch)

@@ -9,7 +9,6 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from .._campaign import Result
-from .._errors import ResultDiffersWarning
 from .._shipping.files import named_paths
 from .comparison.sampling import Comparison
 from .remote_exceptions import printable
@@ -21,8 +20,6 @@ _SAME_NUMBERS = (
     "several items got a copy of one random generator, and drew the same numbers. Create it in the function, "
     "with a seed for each item"
 )
-#: How many different unsent paths get a warning. The comparison's summary still counts all affected items.
-_MAX_NAMED_PATHS = 10
 _MAX_SHOWN_NAME_LENGTH = 200
 
 
@@ -45,9 +42,7 @@ class Job:
         self._last_submitter: Submitter | None = None
         #: The files and folders of the option `files`, by their names in a task.
         self.named_paths = named_paths(options.files)
-        self.unsent_paths = UnsentPaths(options.files)
-        #: The texts from `unsent_paths.explain` that have become warnings.
-        self._warned_explanations: set[str] = set()
+        self.unsent_paths = UnsentPaths(options.files, options.absent)
         self._has_mentioned_files = False
 
     @property
@@ -76,26 +71,6 @@ class Job:
                 repeats_other_call = True
         if repeats_other_call:
             return _with_warning(result, UserWarning(_SAME_NUMBERS))
-        return result
-
-    def check_paths(self, result: Result) -> Result:
-        """
-        Adds a warning to a result whose call looked for a path that exists here, but was not sent.
-
-        For example, `os.path.exists("data.csv")` is false in the sandbox, but true on this computer.
-        Call this before `Sample.check`, which reads the explanation that this stores in `comparison.unsent`.
-        """
-        explanation = self.unsent_paths.explain(result)
-        if explanation is None:
-            # If this result corrects an earlier result of the call, the earlier explanation is obsolete.
-            self.comparison.unsent.pop(result.index, None)
-            return result
-        self.comparison.unsent[result.index] = explanation
-        if len(self._warned_explanations) < _MAX_NAMED_PATHS:
-            self._warned_explanations.add(explanation)
-        if explanation in self._warned_explanations:
-            return _with_warning(result, ResultDiffersWarning(f"a result may be wrong: {explanation}"))
-        # The limit was reached before this explanation first appeared.
         return result
 
     def mention_files(self, results: Iterable[Result]) -> None:

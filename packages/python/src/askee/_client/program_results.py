@@ -21,9 +21,11 @@ from .._shipping.files import state_of
 from .group_campaigns import GroupCampaigns
 from .positions import Positions
 from .progress import Progress
+from .rejections import mark_checked, store_rejections
 from .request import Options, Submitter
 from .resume.continuation import Continuation, Group
 from .resume.fingerprint import digest_of
+from .sent_files import UnsentPaths
 
 #: Warnings name the script's line, whichever of this package's functions lie between.
 _PACKAGE_FOLDER = str(Path(__file__).parents[1])
@@ -43,6 +45,8 @@ class ProgramResults(Campaign):
         self._module = program if isinstance(program, bytes) else read_file(program)
         self._name = "program" if isinstance(program, bytes) else Path(program).name.removesuffix(".wasm")
         self._common = read_common(options.files)
+        self._unsent_paths = UnsentPaths(options.files, options.absent, is_program=True)
+        self._has_reported_paths = False
         self._words = words
         self._placeholder = placeholder
         _check_count(len(inputs), submitter.plan["maxTasks"])
@@ -131,13 +135,22 @@ class ProgramResults(Campaign):
                 self._send(sorted(campaigns.rejected))
                 campaigns.rejected.clear()
             elif campaigns.reused:
-                yield from campaigns.receive_reused(self._place, self.progress)
+                yield from self._check(campaigns.receive_reused(self._place, self.progress))
             else:
                 campaign, positions = self._sent[0]
                 campaign.progress = self.progress
                 while (task := campaign.next_update()) is not None:
-                    yield from self._place(task, [positions[task.index]])
+                    yield from self._check(self._place(task, [positions[task.index]]))
                 self._sent.popleft()
+        if self._has_reported_paths:
+            mark_checked(campaigns.all)
+
+    def _check(self, results: list[Result]) -> list[Result]:
+        """Rejects the results whose tasks lacked a path that this computer has."""
+        self._has_reported_paths |= any(one._missed_paths for one in results)
+        checked = [self._unsent_paths.check(one, self._file_name(one.input)) for one in results]
+        store_rejections(self._campaigns.submitter.agent, checked)
+        return checked
 
     def _place(self, task: Result, positions: Positions) -> list[Result]:
         """Returns the result of a task's only input, with the index that it has in this run."""

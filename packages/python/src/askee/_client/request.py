@@ -87,6 +87,7 @@ class Options:
     control: str | os.PathLike[str] | None = None
     host: str | None = None
     files: Sequence[str | os.PathLike[str]] = ()
+    absent: Sequence[str | os.PathLike[str]] = ()
     #: Modules, or their names.
     modules: Sequence[Any] = ()
     exclude_modules: Sequence[Any] = ()
@@ -117,7 +118,7 @@ class Options:
             raise ValueError("max_workers must be greater than 0")
         if self.initializer is not None and not callable(self.initializer):
             raise TypeError("initializer must be a callable")
-        for name in ("files", "modules", "exclude_modules"):
+        for name in ("files", "absent", "modules", "exclude_modules"):
             object.__setattr__(self, name, listed(name, getattr(self, name)))
         if self.batch_size is not None and self.batch_size < 1:
             raise AskeeError("askee/limit", f"batch_size: expected at least 1, received {self.batch_size}")

@@ -1,15 +1,18 @@
-"""Asks the command which files the option `files` sends, and which local paths a call has missed."""
+"""Asks the command which files the option `files` sends, and rejects the results of tasks that lacked something."""
 
 import os
 import sys
 import uuid
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from .._campaign import Result
+from .._guest.paths import MAX_PATHS
 from .._limits import warn_without_raising
 from .._shipping.files import File, absolute_path, item_path
 from .helper import ask
+from .rejections import reject
 
 
 def user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
@@ -23,10 +26,21 @@ def user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
 
 
 class UnsentPaths:
-    """Looks up on this computer the paths that one job's calls have missed or listed."""
+    """Looks up on this computer the paths and variables that one job's tasks have missed or listed."""
 
-    def __init__(self, paths: Sequence[str | os.PathLike[str]]) -> None:
-        self._job = {**_describe_files(paths), "folder": os.path.abspath(sys.path[0])}
+    def __init__(
+        self,
+        paths: Sequence[str | os.PathLike[str]],
+        absent: Sequence[str | os.PathLike[str]] = (),
+        is_program: bool = False,
+    ) -> None:
+        self._job = {
+            **_describe_files(paths),
+            "folder": os.path.abspath(sys.path[0]),
+            "absent": [os.path.expanduser(pattern) for pattern in absent],
+            "isProgram": is_program,
+        }
+        self._subject = "the program" if is_program else "the function"
         self._sent: frozenset[str] = frozenset()
         self._withheld: frozenset[str] = frozenset()
         #: Names the job and its code in the command, which gets them only once.
@@ -39,16 +53,36 @@ class UnsentPaths:
             self._sent, self._withheld = code
             self._key = uuid.uuid4().hex
 
-    def explain(self, result: Result) -> str | None:
-        """Describes the first path that a call lacked although it exists here, and the remedy."""
-        if not result._missed_paths and not result._listed_folders:
+    def check(self, result: Result, input_name: str | None = None) -> Result:
+        """
+        Rejects a result whose task lacked something. If it has failed anyway, its error gets the explanation.
+
+        :param input_name: the name under which a program has its input as a file
+        """
+        explanation = self.explain(result, input_name)
+        if explanation is None:
+            return result
+        if result.error is None:
+            return reject(result, explanation)
+        if result._exception is not None:
+            result._exception.add_note(explanation)
+        return replace(result, error=f"{result.error}\n{explanation}", _rejection=explanation)
+
+    def explain(self, result: Result, input_name: str | None = None) -> str | None:
+        """Describes what a task lacked although this computer has it, and the remedy."""
+        variables = [name for name in result._missed_variables if name.isascii() and name in os.environ]
+        if not (result._missed_paths or result._listed_folders or variables):
             return None
+        has_input_file = input_name is not None and isinstance(result.input, os.PathLike)
         parts = result.input if isinstance(result.input, (tuple, list)) else [result.input]
         item_files = [part.path for part in parts if isinstance(part, File)]
         question = {
             "key": self._key,
-            "missed": result._missed_paths,
-            "listed": result._listed_folders,
+            "missed": result._missed_paths[:MAX_PATHS],
+            "listed": result._listed_folders[:MAX_PATHS],
+            "variables": variables,
+            "input": os.path.abspath(result.input) if has_input_file else None,
+            "own": [] if input_name is None else [input_name],
             "created": list(result.files),
             "itemFolders": [(item_path(file).rpartition("/")[0], str(file.parent)) for file in item_files],
         }
@@ -56,7 +90,7 @@ class UnsentPaths:
         if answer is None:
             job = {**self._job, "sent": list(self._sent), "withheld": list(self._withheld)}
             answer = ask("paths", job=job, **question)
-        return f"the function {answer['explanation']}" if answer else None
+        return f"{self._subject} {answer['explanation']}" if answer else None
 
 
 def _describe_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, object]:

@@ -18,9 +18,9 @@ from .._campaign import Campaign, Result, fetch_confidence
 from .._errors import AskeeError, escape_controls, with_keywords
 from .answers import MissingClass, count_answers, has_answers, read_answers
 from .api import FoundCampaign, FoundJob, JobLabels
-from .path_label import repeat_warnings
 from .positions import Positions, parse_positions
 from .recorded import point_to_plain_values, read_record
+from .rejections import apply_stored_rejection, warn_about_unchecked, with_origins
 from .remote import select_socket
 
 
@@ -120,13 +120,13 @@ def _collect(
     for name, task, labels in tasks:
         positions = _find_positions(name, task, labels)
         if positions is None:
-            by_name[name] = _as_named_result(name, task, labels)
+            by_name[name] = apply_stored_rejection(_as_named_result(name, task, labels))
             labels_by_key[name] = labels
         else:
             items = _read_items(task, positions, known_classes)
             by_position.update(items)
             labels_by_key.update(dict.fromkeys(items, labels))
-    has_warnings = repeat_warnings(
+    has_warnings = warn_about_unchecked(
         (by_name[key] if isinstance(key, str) else by_position[key], labels)
         for key, labels in labels_by_key.items()
     )
@@ -165,11 +165,11 @@ def _read_items(task: Result, positions: Positions, classes: Mapping[str, type])
     indexes = [0 if position is None else position for position in positions]
     if has_answers(task):
         items_without_input = [(index, None) for index in indexes]
-        decoded = read_answers(task.files, items_without_input, classes)
+        decoded = with_origins(task, read_answers(task.files, items_without_input, classes))
     else:
         # The task has failed as a whole, or has run a program. Its result stands for each of its items.
         decoded = [replace(task, index=index, input=None) for index in indexes]
-    return {position: result for position, result in zip(positions, decoded) if position is not None}
+    return {at: apply_stored_rejection(one) for at, one in zip(positions, decoded) if at is not None}
 
 
 def _put_in_order(by_position: Mapping[int, Result], named: Iterable[Result]) -> StoredResults:

@@ -108,10 +108,6 @@ class Sample:
         # A corrected result is the second for its index, and the first may have been skipped.
         comparison.skipped.pop(result.index, None)
         is_different = verdict["type"] == "different"
-        has_missed_file = result.index in comparison.unsent
-        if has_missed_file and not is_different:
-            # Agreement proves nothing: the native run has only the sent files, so it missed the same file.
-            return result
         comparison.outcomes[result.index] = is_different
         if verdict["type"] == "same":
             return result
@@ -185,8 +181,6 @@ class Sample:
 
     def _explain(self, result: Result, verdict: Verdict, difference: Difference) -> str:
         """Returns what follows the description of a difference, with a leading space. It may be empty."""
-        if result.index in self._comparison.unsent:
-            return f" Likely cause: {self._comparison.unsent[result.index]}"
         if verdict.get("isUnsent"):
             return f" Likely cause: {self._comparison.rewritten or _UNSENT_CAUSE}"
         # The plain process exists, because only a verdict with a reseeded run can be "different".

@@ -60,9 +60,6 @@ class Comparison:
         self.outcomes: dict[int, bool] = {}
         #: Why each of the other sampled items was not compared, by index.
         self.skipped: dict[int, str] = {}
-        #: By index, a message about a path that the item has missed although this computer has it.
-        #: `Job.check_paths` fills it for all items, whether they are sampled or not.
-        self.unsent: dict[int, str] = {}
         #: A message about a sent package whose code differs from what this process has loaded, if any.
         self.rewritten = ""
         #: A sentence, with a leading space, about the first difference that may be rounding noise.
@@ -78,7 +75,7 @@ class Comparison:
     @property
     def has_warnings(self) -> bool:
         """Whether a result differs, or may be wrong for a known reason."""
-        return bool(self.unsent or self.rewritten or any(self.outcomes.values()))
+        return bool(self.rewritten or any(self.outcomes.values()))
 
     def is_due(self, function: object) -> bool:
         """Whether `select` may sample the function's next group."""
@@ -124,9 +121,7 @@ class Comparison:
         """Returns the public `comparison` of a job that has `total` items."""
         compared = len(self.outcomes)
         differing = sum(self.outcomes.values())
-        if self.unsent:
-            summary = self._summarize_unsent(total, differing)
-        elif self.rewritten and not differing:
+        if self.rewritten and not differing:
             summary = f"The results may be wrong: {self.rewritten}."
         elif compared:
             summary = self._summarize(total, differing)
@@ -160,13 +155,6 @@ class Comparison:
         if reasons := self._reasons_for_skipping():
             summary += f" That is fewer items than planned: {reasons}."
         return summary
-
-    def _summarize_unsent(self, total: int, differing: int) -> str:
-        """For example: 2 of 100 results may be wrong. For item 7, the function looked for 'a.csv', ..."""
-        # Another thread may add an item meanwhile.
-        index, explanation = min(self.unsent.copy().items())
-        summary = f"{len(self.unsent)} of {total} results may be wrong. For item {index}, {explanation}."
-        return f"{summary} {differing} differed from your own Python." if differing else summary
 
     def _why_none_compared(self) -> str:
         if reasons := self._reasons_for_skipping():

@@ -1,9 +1,10 @@
+import { existsSync } from 'node:fs'
 import { addConfidenceSummary, createControlClient } from '@askee/client'
 import { concat, utf8 } from '@askee/core'
 import { DEFAULT_RUN_OPTIONS, type JobEvent, planJob, runJobOnMesh, summarizeCalls } from '@askee/jobs'
 import { describe, expect, it, vi } from 'vitest'
 import { createResultsCommand } from '../src/commands/jobs/results.ts'
-import { printNote, writeStdout } from '../src/terminal/output.ts'
+import { printNote, printToStdout, writeStdout } from '../src/terminal/output.ts'
 import { encodeOutputRecord, encodeProgramOutput } from './mock-agent.ts'
 import { ARGUMENT_PRINTER_PROGRAM, createResearcherFixture } from './run-command.ts'
 
@@ -29,36 +30,39 @@ async function createStudy(missed: readonly string[], exitCode = 0) {
   agent.answer = () => ({ output: concat(...missed.map(encodeMiss), encodeProgramOutput('0', exitCode)) })
   const checks = { audited: 1, refereed: 1, refereeBudget: 1, lies: 0, recomputed: 0, corrected: [] }
   agent.confidence = addConfidenceSummary({ ...checks, results: 1, wrongAtMost: 0 })
-  const run = async (): Promise<string> => {
+  const run = async (absent: string[] = []): Promise<string> => {
     const notices: string[] = []
     const emit = (event: JobEvent) => 'message' in event && notices.push(event.message)
-    const options = { ...DEFAULT_RUN_OPTIONS, outputDir: 'out', runtime: at('runtime') }
+    const options = { ...DEFAULT_RUN_OPTIONS, absent, outputDir: 'out', runtime: at('runtime') }
     const job = await planJob('s.py', [], options, { emit, root: at('.'), usesStdio: false })
     await runJobOnMesh(job, createControlClient(at('control.sock')))
     return notices.join('\n')
   }
   const fetch = async (...words: string[]): Promise<string> => {
-    for (const print of [printNote, writeStdout]) vi.mocked(print).mockClear()
+    const printers = [printNote, printToStdout, writeStdout].map((print) => vi.mocked(print).mockClear())
     await createResultsCommand().parseAsync(['0000', '--data', at('.'), ...words], { from: 'user' })
     process.exitCode = undefined
-    return [...vi.mocked(printNote).mock.calls, ...vi.mocked(writeStdout).mock.calls].join('\n')
+    return printers.flatMap(({ mock }) => mock.calls).join('\n')
   }
   return { at, agent, run, fetch }
 }
 
 describe.skipIf(process.platform === 'win32')('a run and a later fetch', () => {
-  it('WSM-12 both name each file that was not sent, and do not reassure', async () => {
-    const { at, run, fetch } = await createStudy(['a.csv', 'absent', 'b.csv'])
+  it('WSM-12 both fail a task that lacked files, until those are declared absent', async () => {
+    const { at, run, fetch } = await createStudy(['a.csv', 'nowhere', 'b.csv'])
     for (const text of [
       await run(),
       await fetch(),
-      await fetch('--json'),
       await fetch('--output-dir', at('o')),
     ]) {
       expect(text).toMatch(/looked for a\.csv, which exists.*looked for b\.csv, which exists/s)
-      expect(text).toContain('results may still be wrong')
-      expect(text).not.toMatch(/can remain|absent/)
+      expect(text).not.toMatch(/can remain|nowhere/)
     }
+    expect(existsSync(at('o/output.out'))).toBe(false)
+    await expect(fetch('--stdout', 'output')).rejects.toThrow('looked for a.csv')
+    await run(['*.csv'])
+    expect(await fetch('--output-dir', at('o'))).toContain('1 of 1 task succeeded')
+    expect(existsSync(at('o/output.out'))).toBe(true)
   })
 
   it('WSM-12 are silent about a path that the researcher lacks too', async () => {

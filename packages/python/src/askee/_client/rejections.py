@@ -1,0 +1,75 @@
+"""
+Passes the verdicts on a job's results from the run that has sent it to whoever fetches them later.
+
+Only that run knows its folder and its `files`, so it stores with the agent which results it has rejected. If
+it ended too early for that, a later reader can only list the paths that tasks missed. `askee results` does
+the same, in apps/cli/src/commands/jobs/job-warnings.ts.
+"""
+
+import logging
+from collections.abc import Iterable
+from dataclasses import replace
+
+from .._agent import Agent
+from .._campaign import Campaign, Result
+from .._errors import escape_controls, ignoring
+from .api import JobLabels
+
+_MAX_LISTED = 10
+
+
+def reject(result: Result, reason: str) -> Result:
+    """Turns a successful result into a failure, which has neither its value nor its output."""
+    return replace(result, error=reason, stdout=b"", files={}, _value=(), _rejection=reason)
+
+
+def with_origins(task: Result, calls: list[Result]) -> list[Result]:
+    """Notes in the results of a task's calls where the agent has them."""
+    if task._origin is None:
+        return calls
+    return [replace(one, _origin=task._origin._replace(call=at)) for at, one in enumerate(calls)]
+
+
+def store_rejections(agent: Agent, results: Iterable[Result]) -> None:
+    """Sends the verdicts that differ from those that the agent has."""
+    changes: dict[str, list[dict[str, object]]] = {}
+    for result in results:
+        if (origin := result._origin) and result._rejection != origin.rejection:
+            call = {} if origin.call is None else {"call": origin.call}
+            change = {"task": origin.task, **call, "reason": result._rejection}
+            changes.setdefault(origin.campaign, []).append(change)
+    for campaign, rejections in changes.items():
+        with ignoring("compute/unknown-campaign"):
+            agent.ask("POST", f"/v1/campaigns/{campaign}/annotate", {"rejections": rejections})
+
+
+def mark_checked(campaigns: Iterable[Campaign]) -> None:
+    """Records that all reports of the campaigns were examined."""
+    for campaign in campaigns:
+        # Without the label, a later reader says that the paths were not checked.
+        labels = {"isReportChecked": True}
+        campaign._agent.try_ask("POST", f"/v1/campaigns/{campaign.id}/annotate", {"job": labels})
+
+
+def apply_stored_rejection(result: Result) -> Result:
+    reason = result._origin and result._origin.rejection
+    return reject(result, escape_controls(reason)) if reason else result
+
+
+def warn_about_unchecked(results: Iterable[tuple[Result, JobLabels]]) -> bool:
+    """Lists the missed paths that no run has looked up. Returns whether there were any."""
+    unchecked = dict.fromkeys(
+        path
+        for result, labels in results
+        if not labels.get("isReportChecked") and result.error is None
+        for path in result._missed_paths
+    )
+    if unchecked:
+        more = len(unchecked) - _MAX_LISTED
+        logging.getLogger("askee").warning(
+            "Tasks looked in vain for %s%s. Whether you have such a file and did not send it was not "
+            "checked. To check that, repeat the command or script that sent the job",
+            ", ".join(map(repr, list(unchecked)[:_MAX_LISTED])),
+            f" and {more} more" if more > 0 else "",
+        )
+    return bool(unchecked)
