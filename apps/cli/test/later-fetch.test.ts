@@ -50,11 +50,7 @@ async function createStudy(missed: readonly string[], exitCode = 0) {
 describe.skipIf(process.platform === 'win32')('a run and a later fetch', () => {
   it('WSM-12 both fail a task that lacked files, until those are declared absent', async () => {
     const { at, run, fetch } = await createStudy(['a.csv', 'nowhere', 'b.csv'])
-    for (const text of [
-      await run(),
-      await fetch(),
-      await fetch('--output-dir', at('o')),
-    ]) {
+    for (const text of [await run(), await fetch(), await fetch('--output-dir', at('o'))]) {
       expect(text).toMatch(/looked for a\.csv, which exists.*looked for b\.csv, which exists/s)
       expect(text).not.toMatch(/can remain|nowhere/)
     }

@@ -177,7 +177,13 @@ export class MockAgent {
     return { ...(emptyValue(campaignOverviewSchema) as object), tasks, ...(confidence && { confidence }) }
   }
 
-  #annotate(index: number, { job, rejections = [] }: Partial<CampaignSubmission> & { rejections?: { task: number; reason: string | null }[] }): string {
+  #annotate(
+    index: number,
+    {
+      job,
+      rejections = [],
+    }: Partial<CampaignSubmission> & { rejections?: { task: number; reason: string | null }[] },
+  ): string {
     const request = this.requests[index]
     if (request && job?.isReportChecked) request.job = { ...request.job, isReportChecked: true }
     for (const { task, reason } of rejections)

@@ -65,8 +65,13 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
     const { run, agent, at } = await createStudy({ 'study/data/a.csv': '7' }, () => [
       `missed-${hex('data/a.csv')}`,
     ])
-    const expected = 'n=2: looked for data/a.csv, which exists on this computer but was not sent. Add --files data/a.csv'
-    for (const [absent, isDelivered] of [[[], false], [['d*'], true], [['other'], false]] as const) {
+    const expected =
+      'n=2: looked for data/a.csv, which exists on this computer but was not sent. Add --files data/a.csv'
+    for (const [absent, isDelivered] of [
+      [[], false],
+      [['d*'], true],
+      [['other'], false],
+    ] as const) {
       const { text, isSuccess } = await run({ absent })
       expect([isSuccess, existsSync(at('study/out/n=2.out'))]).toEqual([isDelivered, isDelivered])
       expect(text.includes(expected)).toBe(!isDelivered)
@@ -80,7 +85,9 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
   it('WSM-12 fail a task that read a variable which is set here, and never show its value', async () => {
     vi.stubEnv('DETECTION_LIMIT', 'private')
     onTestFinished(() => void vi.unstubAllEnvs())
-    const { run } = await createStudy({}, () => ['UNSET_HERE', 'DETECTION_LIMIT'].map((name) => `variables-${hex(name)}`))
+    const { run } = await createStudy({}, () =>
+      ['UNSET_HERE', 'DETECTION_LIMIT'].map((name) => `variables-${hex(name)}`),
+    )
     const { text } = await run()
     expect(text).toMatch(/n=2: read the environment variable DETECTION_LIMIT, .* --env DETECTION_LIMIT=/)
     expect(text).not.toMatch(/private|UNSET_HERE/)

@@ -23,10 +23,10 @@ class WithheldFiles(unittest.TestCase):
         """
         missed, listed, named, dry_run = run_with_prelude(script)
         self.assertRegex(missed, r"\|.*not see them: data.\.env, data.keys\.csv\. .*to files=")
-        self.assertRegex(missed, r"^the function looked for 'data/\.env', which is withheld.* add this path to files=")
         self.assertRegex(
-            listed, r"^the function listed 'data', but 'data/keys\.csv' is withheld"
+            missed, r"^the function looked for 'data/\.env', which is withheld.* add this path to files="
         )
+        self.assertRegex(listed, r"^the function listed 'data', but 'data/keys\.csv' is withheld")
         self.assertEqual(named, "True")
         self.assertRegex(dry_run, r"^\['data/a\.csv', '<inputs>'\] these hidden .* data.\.env")
 

@@ -1,4 +1,3 @@
-import { withRejections } from './campaigns/catalog.ts'
 import { Semaphore } from '@askee/compute-protocol/semaphore'
 import type { TransferStatus } from '@askee/compute-protocol/transfers'
 import {
@@ -40,6 +39,7 @@ import { type Campaign, createCampaign, untilFinished } from './campaigns/campai
 import { toCampaignEvent } from './campaigns/campaign-events.ts'
 import { registerCampaignStatusHandler } from './campaigns/campaign-status.ts'
 import { CampaignRegistry } from './campaigns/campaigns.ts'
+import { withRejections } from './campaigns/catalog.ts'
 import { copyCampaign } from './campaigns/copy.ts'
 import { deleteCampaigns, listOwnBlocks } from './campaigns/deletion.ts'
 import { prepareCampaign } from './campaigns/draft.ts'

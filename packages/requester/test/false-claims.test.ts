@@ -66,7 +66,9 @@ describe('false reports of failure', () => {
     campaign.feed({ type: 'cancelled', reason: 'a wrong input' })
     const summary = buildCampaignSummary({ state, signed: { manifest: {} } } as never, campaign.now)
     expect([summary.failed, summary.failure?.volunteers]).toEqual([failed, failed])
-    expect(countOutcomes({ exitCodes: new Map(), rejections: new Map(), replaced: new Set() }, state).failed).toBe(failed ?? 0)
+    expect(
+      countOutcomes({ exitCodes: new Map(), rejections: new Map(), replaced: new Set() }, state).failed,
+    ).toBe(failed ?? 0)
   })
 
   it('CMP-15 end no task that slow volunteers compute, although the referee lacks the memory for it', () => {

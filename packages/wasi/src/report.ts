@@ -6,7 +6,8 @@
 /** The limit for each list of paths in a report. */
 const MAX_REPORTED_PATHS = 100
 /** Matches the name of a finding. A path is in hexadecimal. */
-const FINDING = /^\.askee-report\/(?:(date|clock)|(missed|made|listed|moved|left|variables)-((?:[0-9a-f]{2}){1,500}))$/
+const FINDING =
+  /^\.askee-report\/(?:(date|clock)|(missed|made|listed|moved|left|variables)-((?:[0-9a-f]{2}){1,500}))$/
 
 /** It comes from volunteers. Relative paths start at the task's folder. */
 export interface TaskReport {

@@ -428,7 +428,9 @@ export const campaignRoutes = {
       taskNames: taskNamesSchema.exactOptional(),
       /** A reason of null withdraws a rejection. */
       rejections: z
-        .array(rejectionSchema.extend({ task: z.int().min(0), reason: rejectionSchema.shape.reason.nullable() }))
+        .array(
+          rejectionSchema.extend({ task: z.int().min(0), reason: rejectionSchema.shape.reason.nullable() }),
+        )
         .max(100_000)
         .exactOptional(),
       fetched: z.boolean().exactOptional(),

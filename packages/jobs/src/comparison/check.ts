@@ -155,15 +155,15 @@ export class NativeCheck implements AsyncDisposable {
       ? 'there is no python3 on the PATH'
       : 'name a build for this computer with --compare-with'
     const why = reasons[0] ?? (options.compare ? remedy : undefined)
-    const outcome = differing === 0 ? 'no difference' : `${differing} ${differing === 1 ? 'differs' : 'differ'}`
+    const outcome =
+      differing === 0 ? 'no difference' : `${differing} ${differing === 1 ? 'differs' : 'differ'}`
     const rest = reasons.length === 0 ? '' : `; ${reasons.length} more could not be compared: ${why}`
     const isUnchecked = this.#samples
       .entries()
       .some(([task, { verdict }]) => verdict.type === 'same' && !this.reports.isChecked(task))
-    const caveat =
-      isUnchecked
-        ? '. Both had only the sent files, and whether they needed others was not checked'
-        : ''
+    const caveat = isUnchecked
+      ? '. Both had only the sent files, and whether they needed others was not checked'
+      : ''
     const text =
       compared === 0
         ? `not compared with a native run${why === undefined ? '' : `: ${why}`}`

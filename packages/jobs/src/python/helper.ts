@@ -155,7 +155,15 @@ class PythonHelper {
         followLinks: true,
       }
       const common = await CommonFiles.find(init, createContext(job.root))
-      this.#jobs.set(key, new UnsentPaths(job.root, common, { type: job.isProgram ? 'program' : 'function', ...job }, job.absent))
+      this.#jobs.set(
+        key,
+        new UnsentPaths(
+          job.root,
+          common,
+          { type: job.isProgram ? 'program' : 'function', ...job },
+          job.absent,
+        ),
+      )
     }
     const paths = this.#jobs.get(key)
     const files = { input, own, created: report.created, itemFolders: new Map(itemFolders) }

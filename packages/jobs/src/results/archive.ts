@@ -87,7 +87,10 @@ async function readTask(part: StoredPart, index: number, name: string): Promise<
     program !== undefined && (program.exitCode !== null || (trap !== null && program.hasContent))
   const exitCode = isProgram ? program.exitCode : part.campaign.job?.format === 'program' ? null : 0
   return {
-    entry: { failure: findRejection(rejections) ?? describeFailure({ trap, output: { exitCode } }), cpuTimeMs },
+    entry: {
+      failure: findRejection(rejections) ?? describeFailure({ trap, output: { exitCode } }),
+      cpuTimeMs,
+    },
     content: isProgram
       ? program
       : { stdout: sliceOutput(source), stderr: sliceOutput(source, 0, 0), files: [] },

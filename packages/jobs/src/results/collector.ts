@@ -129,7 +129,12 @@ export class ResultCollector {
       if (corrected && corrected !== entry.corrected) this.#emit(describeRevision('corrected', name))
       const verdict = typeof ending === 'string' ? { failure: ending } : this.#judge(name, ending, result)
       const written = typeof ending === 'string' ? undefined : describeWritten(ending)
-      this.#record.save([[name, { ...entry, beforeRejection: undefined, ...verdict, cpuTimeMs, corrected, tolerates, own, written }]])
+      this.#record.save([
+        [
+          name,
+          { ...entry, beforeRejection: undefined, ...verdict, cpuTimeMs, corrected, tolerates, own, written },
+        ],
+      ])
       this.#plan.onResult?.(name)
     }
     const withdraw = (index: number): void => {
@@ -146,7 +151,8 @@ export class ResultCollector {
       this.#discard(name)
       this.#plan.onResult?.(name)
     }
-    const takeAndShare: typeof take = (result, pieces) => take(result, pieces).then(() => shareRejection(result))
+    const takeAndShare: typeof take = (result, pieces) =>
+      take(result, pieces).then(() => shareRejection(result))
     await collectCampaignResults(client, campaign, takeAndShare, { withdraw, reopen })
     await storing
   }

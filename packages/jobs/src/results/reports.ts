@@ -52,11 +52,7 @@ export class TaskReports {
   }
 
   /** Returns why a task's successful result must be rejected, if it must. A later report replaces this one. */
-  judge(
-    task: JobDefinition,
-    resultName: string,
-    { report = {}, created }: Observation,
-  ): string | undefined {
+  judge(task: JobDefinition, resultName: string, { report = {}, created }: Observation): string | undefined {
     const { readDate, left = [], missed = [], listed = [], moved = [], variables = [] } = report
     // A job from the window must not reveal which files exist on the agent's computer.
     const mayTest = this.#job.options.isStaging !== true

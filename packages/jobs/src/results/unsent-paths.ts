@@ -264,7 +264,8 @@ export class UnsentPaths {
   #explainMoved(pattern: string): string | undefined {
     const matches = createPathMatcher(pattern)
     const moved = this.#moved.find(
-({ path }) => withFolders(path).some(matches) && !this.#isAbsent(join(this.#root, path)))
+      ({ path }) => withFolders(path).some(matches) && !this.#isAbsent(join(this.#root, path)),
+    )
     // A pattern that matches nothing here was written for the task's folder.
     if (moved === undefined || this.#listings.find(this.#root, pattern).next().done) return undefined
     const { files, quote } = this.#common.wording
@@ -344,7 +345,11 @@ export class UnsentPaths {
 
   /** Whether a task may lack a path. The job's own results and version control do not count. */
   #mayReport(path: string): boolean {
-    return this.#mayTest(path) && !this.#isAbsent(path) && (this.#common.isWithheld(path) || !this.#common.skips(path))
+    return (
+      this.#mayTest(path) &&
+      !this.#isAbsent(path) &&
+      (this.#common.isWithheld(path) || !this.#common.skips(path))
+    )
   }
 
   /** Returns the remedy, or a caution if following it might publish a secret or a whole project. */
@@ -379,7 +384,9 @@ function createAbsenceTest(root: string, patterns: readonly string[]): (path: st
   const tests = patterns
     .map((pattern) => fromRoot(pattern.replace(/^~(?=$|[/\\])/, () => homedir())))
     .flatMap((pattern) => [createPathMatcher(pattern), (path: string) => path === pattern])
-  return (path) => tests.length > 0 && withFolders(fromRoot(path)).some((one) => one !== '..' && tests.some((test) => test(one)))
+  return (path) =>
+    tests.length > 0 &&
+    withFolders(fromRoot(path)).some((one) => one !== '..' && tests.some((test) => test(one)))
 }
 
 /** A task works in the root folder, so `/data` and `data` are the same path there. */

@@ -167,7 +167,8 @@ export class FolderJob {
     const entries = Map.groupBy(this.#record.entries.values(), ({ campaign }) => campaign)
     for (const [id = '', { length }] of Map.groupBy(campaigns, (one) => one)) {
       const all = entries.get(id) ?? []
-      if (this.#foreign.has(id) || length < all.length || !all.some(({ written }) => written?.report)) continue
+      if (this.#foreign.has(id) || length < all.length || !all.some(({ written }) => written?.report))
+        continue
       // Without the label, a later fetch says that the paths were not checked.
       await this.#client.annotateCampaign(id, { job: { isReportChecked: true } }).catch(() => undefined)
     }

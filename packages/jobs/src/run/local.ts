@@ -137,7 +137,9 @@ export async function runLocally(
       const observation = observe(executed.ending.output)
       const reason = hasFailed ? undefined : nativeCheck.reports.judge(job, name, observation)
       const isSaved = named !== undefined && outputDir !== undefined
-      const result = reason ? { ...executed, ending: rejectOutcome(executed.ending, reason, isSaved) } : executed
+      const result = reason
+        ? { ...executed, ending: rejectOutcome(executed.ending, reason, isSaved) }
+        : executed
       const failure =
         named === undefined || outputDir === undefined
           ? describeFailure(result.ending)

@@ -194,7 +194,8 @@ class MeshRun {
     this.announce(task)
     if (rejectionOf(this.entryOf(task)) !== undefined) return
     const { failure, written, isObserved } = this.entryOf(task) ?? {}
-    if (isObserved && written && failure !== null) this.#plan.nativeCheck.reports.add(job, name, observeStored(written))
+    if (isObserved && written && failure !== null)
+      this.#plan.nativeCheck.reports.add(job, name, observeStored(written))
     if (this.#isOutdated(task)) return
     const { outputDir = '', okExit } = this.#plan.options
     const error = ignoreAcceptedExitCode(failure, okExit)
@@ -217,7 +218,8 @@ class MeshRun {
   async resume(): Promise<void> {
     const { outputDir, okExit, retryFailed } = this.#plan.options
     if (outputDir !== undefined) {
-      for (const task of this.#tasks) judgeAgain(task, this.#record, this.#plan.nativeCheck.reports, outputDir, okExit)
+      for (const task of this.#tasks)
+        judgeAgain(task, this.#record, this.#plan.nativeCheck.reports, outputDir, okExit)
       this.#record.save(
         this.#tasks.flatMap((task) => reconcileEntry(task, this.entryOf(task), outputDir, okExit)),
       )

@@ -125,7 +125,7 @@ async function loadProgram(
   if (typeof program !== 'string') return { task: { stored: program }, limits: plan.limits, kind: 'program' }
   const [{ prepareTask }, module] = await Promise.all([import('@askee/wasi'), readBlock(program)])
   const { task, limits } = await prepareWithinLimits(
-    (memoryBytes) => prepareTask(module, { input: 'described', memoryBytes }),
+    (memoryBytes) => prepareTask(module, { input: 'described', isObserved: true, memoryBytes }),
     plan,
   )
   for (const text of task.warnings) emit(warning('module', text))

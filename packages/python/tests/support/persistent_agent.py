@@ -150,8 +150,16 @@ def stream_results(_self, path):
         if index in outputs:
             output = base64.b64encode(outputs[index])
             stored = campaign["rejections"].items()
-            rejections = [{"call": call, "reason": why} for (task, call), why in stored if task == index and why]
-            yield {"type": "accepted", "index": index, "trap": None, "output": output, "rejections": rejections}
+            rejections = [
+                {"call": call, "reason": why} for (task, call), why in stored if task == index and why
+            ]
+            yield {
+                "type": "accepted",
+                "index": index,
+                "trap": None,
+                "output": output,
+                "rejections": rejections,
+            }
         else:
             yield {"type": "undecidable", "index": index, "reason": "cancelled"}
     if campaign["state"] == "running":

@@ -1,6 +1,14 @@
 import { BoundedMap, type CampaignId, type Digest, getOrInsert, type Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
-import type { CampaignAnnotation, JobLabels, Rejection, TaskNames, TaskOutcomes, TaskOverview, TaskRows } from '../api.ts'
+import type {
+  CampaignAnnotation,
+  JobLabels,
+  Rejection,
+  TaskNames,
+  TaskOutcomes,
+  TaskOverview,
+  TaskRows,
+} from '../api.ts'
 import { failureToReport } from '../coordinator/leases/failures.ts'
 import type { CoordinatorState } from '../coordinator/state/state.ts'
 import type { TaskRecord } from '../coordinator/state/task.ts'

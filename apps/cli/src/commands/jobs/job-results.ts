@@ -94,7 +94,12 @@ export async function waitForPart(client: ControlClient, part: JobPart): Promise
     client,
     id,
     async ({ index, trap, rejections }, pieces) => {
-      const { stderr, ...ending } = await readEnding(part, job?.okExit, pieces, findRejection(rejections) ?? trap)
+      const { stderr, ...ending } = await readEnding(
+        part,
+        job?.okExit,
+        pieces,
+        findRejection(rejections) ?? trap,
+      )
       endings.set(index, stderr && examined++ < MAX_EXAMINED_FAILURES ? { ...ending, stderr } : ending)
     },
     { withdraw: (index) => void endings.delete(index) },

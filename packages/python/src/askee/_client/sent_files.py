@@ -1,4 +1,4 @@
-"""Asks the command which files the option `files` sends, and rejects the results of tasks that lacked something."""
+"""Asks the command which files the option `files` sends, and what a task has lacked."""
 
 import os
 import sys
