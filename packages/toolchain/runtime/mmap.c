@@ -11,14 +11,13 @@
 #define WEAK __attribute__((weak))
 #define MAX_PAGES (UINTPTR_MAX / PAGESIZE + 1)
 #define UNSUPPORTED_FLAGS (MAP_FIXED | MAP_FIXED_NOREPLACE | MAP_GROWSDOWN | MAP_HUGETLB)
+#define CANNOT_WRITE "askee: a task cannot write to a file through a memory map. Use MAP_PRIVATE or write()\n"
 
 struct mapping {
   char *start;
   size_t length;
   /** The number of pages that are still mapped. The memory is freed with the last one. */
   size_t pages;
-  /** Whether the program expects its changes to reach a file. */
-  bool is_written_back;
 };
 
 static struct mapping *mapping_of_page[MAX_PAGES];
@@ -45,8 +44,12 @@ WEAK void *mmap(void *hint, size_t length, int protection, int flags, int fd, of
   int type = flags & MAP_TYPE;
   bool is_supported = (type == MAP_PRIVATE || type == MAP_SHARED) && !(flags & UNSUPPORTED_FLAGS);
   if (!is_supported || length == 0 || protection == PROT_NONE || protection & PROT_EXEC) return errno = EINVAL, MAP_FAILED;
-  size_t pages = count_pages(length);
   bool is_file = !(flags & MAP_ANONYMOUS);
+  if (is_file && type == MAP_SHARED && protection & PROT_WRITE) {
+    write(STDERR_FILENO, CANNOT_WRITE, sizeof CANNOT_WRITE - 1);
+    return errno = ENOTSUP, MAP_FAILED;
+  }
+  size_t pages = count_pages(length);
   struct mapping *mapping = malloc(sizeof *mapping);
   char *start = mapping && pages < MAX_PAGES ? aligned_alloc(PAGESIZE, pages * PAGESIZE) : NULL;
   size_t filled = start && is_file ? read_range(fd, start, length, offset) : 0;
@@ -57,7 +60,7 @@ WEAK void *mmap(void *hint, size_t length, int protection, int flags, int fd, of
     return errno = error, MAP_FAILED;
   }
   memset(start + filled, 0, pages * PAGESIZE - filled);
-  *mapping = (struct mapping){start, length, pages, is_file && type == MAP_SHARED && protection & PROT_WRITE};
+  *mapping = (struct mapping){start, length, pages};
   for (size_t i = 0; i < pages; i++) mapping_of_page[(uintptr_t)start / PAGESIZE + i] = mapping;
   return start;
 }
@@ -78,12 +81,12 @@ WEAK int munmap(void *address, size_t length) {
   return 0;
 }
 
-/** Fails if there could be something to write. */
+/** No map has changes for its file, so this only checks the range. */
 WEAK int msync(void *address, size_t length, int flags) {
   if (!is_page_range(address, length)) return errno = EINVAL, -1;
   struct mapping **page = mapping_of_page + (uintptr_t)address / PAGESIZE;
   for (size_t left = count_pages(length); left > 0; left--, page++)
-    if (!*page || (*page)->is_written_back) return errno = *page ? ENOTSUP : ENOMEM, -1;
+    if (!*page) return errno = ENOMEM, -1;
   return 0;
 }
 

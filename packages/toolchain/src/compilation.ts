@@ -56,7 +56,6 @@ const CXX_FLAGS = [
   ...['AUTO_PTR', 'BINDERS', 'RANDOM_SHUFFLE', 'UNARY_BINARY_FUNCTION', 'UNEXPECTED_FUNCTIONS'].map(
     (name) => `-D_LIBCPP_ENABLE_CXX17_REMOVED_${name}`,
   ),
-  '-Dthread_local=_Pragma("message \\"in a task, all threads share a thread_local variable; __thread gives each its own\\"") thread_local',
 ]
 
 /** For LLVM code that is optimized already. */

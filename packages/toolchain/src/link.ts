@@ -69,6 +69,9 @@ const LINK_HINTS: readonly (readonly [RegExp, string])[] = [
   ],
 ]
 
+const SHARED_THREAD_LOCAL =
+  "has a thread_local variable, which the program's threads would share. Declare it with __thread, as a pointer if it has a constructor, or as static if only one thread uses it."
+
 const MISMATCH_WARNING = /^wasm-ld: warning: function signature mismatch: (.*)\n(?:>>> .*\n)*\n?/gm
 
 /** LLVM and its linker replace a call with the wrong signature by a stub that traps. A stub's name contains one of these. */
@@ -180,6 +183,11 @@ export async function linkProgram(
   // The map lists each function that the program contains as `archive(object):(name)`.
   const map = await readFile(mapFile, 'utf8').catch(() => '')
   const hasThreads = map.includes('(fibers.c.o):(pthread_create)')
+  const sharing = hasThreads ? /([^\s/]+):\(askee_thread_local\)/.exec(map)?.[1] : undefined
+  if (sharing !== undefined) {
+    report.note(`askee: error: ${sharing} ${SHARED_THREAD_LOCAL}`)
+    return false
+  }
   if (hasThreads) result = await linkExporting(Object.values(FIBERS).flat())
 
   report.stdout(result.stdout)

@@ -29,7 +29,7 @@ static void check_maps(void) {
   assert(mmap(NULL, SIZE_MAX, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) == MAP_FAILED && errno == ENOMEM);
 
   char *written = mmap(NULL, 1, PROT_READ | PROT_WRITE, MAP_SHARED, open("new", O_RDWR | O_CREAT, 0666), 0);
-  assert(msync(written, 1, MS_SYNC) == -1 && errno == ENOTSUP);
+  assert(written == MAP_FAILED && errno == ENOTSUP);
 
   // A program that assumes pages of 4 KiB still has the rest of its map.
   char *small = mmap(NULL, 8192, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);

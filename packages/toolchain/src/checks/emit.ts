@@ -2,7 +2,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { toolchainCachePath } from '../cache.ts'
-import type { SourceFile } from '../command-line.ts'
+import { isCxxSource, type SourceFile } from '../command-line.ts'
 import { type Compilation, runClangChecked, ToolFailure, WITHOUT_OPTIMIZER } from '../compilation.ts'
 import { RUNTIME } from '../libraries.ts'
 import { enlargeAllocations } from './allocations.ts'
@@ -14,6 +14,9 @@ import { NO_LONG_CHECKS, REMEDY, TextModule } from './module.ts'
 import { OperationChecker } from './operations.ts'
 import { SANITIZERS } from './sanitizers.ts'
 import { Sources } from './sources.ts'
+
+/** Matches the definition of a thread-local variable that is not constant. */
+const THREAD_LOCAL = /^@\S+ = (?!external)(?:\w+ )*thread_local\S* (?:\w+ )?global /
 
 /**
  * Translates a source to LLVM code with the checks, and reports clang's warnings. Returns undefined if there is nothing to add.
@@ -34,7 +37,8 @@ export async function emitCheckedCode(
     .map((flag) => flag.replace(/^-ffile-prefix-map=/, '-fmacro-prefix-map='))
   const checksLong = !args.includes(NO_LONG_CHECKS) && !flags.some((flag) => flag.startsWith('-fsanitize='))
   const { constants, pointers, allocations } = await diagnose(compilation, source, flags)
-  if (!checksLong && allocations.length === 0) return undefined
+  const isCxx = isCxxSource(source, compilation.name === 'c++')
+  if (!checksLong && !isCxx && allocations.length === 0) return undefined
 
   // With -fwrapv, clang would not mark `labs`. OperationChecker makes the other types wrap again.
   const sanitizers = [
@@ -51,6 +55,8 @@ export async function emitCheckedCode(
   const module = new TextModule(await readFile(object, 'latin1'))
   await rm(object)
   enlargeAllocations(module, allocations)
+  // runtime/fibers.c swaps the first section. That would not run the destructors of C++, so link.ts refuses the second.
+  placeThreadLocals(module, isCxx ? 'askee_thread_local' : 'askee_tls')
   if (checksLong) {
     const sources = new Sources([zig.lib, RUNTIME, toolchainCachePath()])
     const wrapping = flags.findLast((flag) => /^-f(?:no-)?(?:wrapv|strict-overflow)$/.test(flag))
@@ -71,4 +77,10 @@ export async function emitCheckedCode(
   const path = join(scratch, 'checked.ll')
   await writeFile(path, module.finish(), 'latin1')
   return { path, language: 'ir' }
+}
+
+/** Puts the variables that are declared with the keyword `thread_local` into a section. Those with `__thread` have one. */
+function placeThreadLocals({ lines }: TextModule, section: string): void {
+  for (const [index, line] of lines.entries())
+    if (THREAD_LOCAL.test(line) && !line.includes(', section "')) lines[index] += `, section "${section}"`
 }
