@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { AskeeError } from '@askee/core'
 import {
-  canStackOverwriteData,
+  findExposedStackTop,
   linkLibrary,
   withMemorySize,
   withMergedDataSegments,
@@ -18,6 +18,8 @@ const PAGE_BYTES = 65_536
 const STACK_PAGES = 128
 /** A program's stack is enlarged to `STACK_PAGES` only if that takes at most a quarter of the task's memory. */
 const STACK_DIVISOR = 4
+/** A function without calls may use this much below the stack pointer, without setting it. */
+const RED_ZONE_BYTES = 128
 /** The default initial memory of Python: the lowest limit that the window offers to a volunteer. */
 const PYTHON_INITIAL_BYTES = 128 * 1024 * 1024
 
@@ -32,12 +34,8 @@ export type InputFormat = 'plain' | 'described'
 /** `shared` mounts shared files. */
 type AdapterBuild = 'basic' | 'shared'
 
-const STACK_WARNING =
-  'The stack of this program may have only 64 KiB. Larger local variables or deep recursion would overwrite its other data and give wrong ' +
-  'results without an error. Link it with -Wl,--stack-first,-z,stack-size=8388608.'
-
 /**
- * Links the WASI adapter into a program. Returns the module and warnings about possible run-time problems.
+ * Links the WASI adapter into a program. If the program's stack could overwrite its data, an overflow then traps.
  *
  * @param input `observed` is `described` with a report
  * @throws AskeeError `wasm/*`; `wasi/not-built`
@@ -48,7 +46,7 @@ export async function linkAdapter(
   input: InputFormat | 'observed',
   build: AdapterBuild,
   initialBytes?: number,
-): Promise<{ module: Uint8Array; warnings: readonly string[] }> {
+): Promise<Uint8Array> {
   const maxPages = Math.floor(memoryBytes / PAGE_BYTES)
   const stackFits = STACK_PAGES <= maxPages / STACK_DIVISOR
   const moved = stackFits ? withRelocatedStack(program, STACK_PAGES) : undefined
@@ -59,7 +57,10 @@ export async function linkAdapter(
   const wrapped = moved ?? withSnapshotEntry(program)
   const isPython = moved === undefined && wrapped !== program
   const bare = withMergedDataSegments(withoutCustomSections(wrapped))
-  const module = linkLibrary(bare, await loadAdapter(build), {
+  const top = findExposedStackTop(moved ?? program)
+  // A stack that stays in place is only known to have the linker's default size.
+  const stackBytes = (moved === undefined ? 1 : STACK_PAGES) * PAGE_BYTES
+  return linkLibrary(bare, await loadAdapter(build), {
     provides: WASI_IMPORT_MODULE_NAME,
     start: '_start',
     run: `run_${input}`,
@@ -70,8 +71,8 @@ export async function linkAdapter(
     maxPages,
     ...(isPython && { initialPages: countInitialPages(memoryBytes, initialBytes) }),
     guard: 'max_pages',
+    stackLimit: top && Math.max(0, top - stackBytes) + RED_ZONE_BYTES,
   })
-  return { module, warnings: moved === undefined && canStackOverwriteData(program) ? [STACK_WARNING] : [] }
 }
 
 /** Sets the memory of the default Python runtime, which was linked with `initialBytes` 0. */

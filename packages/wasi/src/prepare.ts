@@ -48,8 +48,6 @@ export interface PreparedTask {
   readonly kind: 'program' | 'task'
   /** Socket functions that the program imports. They always fail, because tasks have no network. */
   readonly networkFunctions: readonly string[]
-  /** Ways in which the task may give wrong results, each with a remedy. Show them to the user. */
-  readonly warnings: readonly string[]
 }
 
 /**
@@ -80,7 +78,7 @@ export async function prepareTask(
     const linked = isProgram
       ? await linkAdapter(bytes, memoryBytes, format, build, initialMemoryBytes)
       : undefined
-    let module = linked?.module ?? withMemoryMaximum(lowerIfNeeded(bytes), memoryBytes)
+    let module = linked ?? withMemoryMaximum(lowerIfNeeded(bytes), memoryBytes)
     let admission = isKnownAdmissible ? checkInterface(module, memoryBytes) : checkAdmissible(module, limits)
     if (stack === 'deep' && !admission.deepStack) {
       module = withDeepStack(module)
@@ -88,8 +86,7 @@ export async function prepareTask(
     }
     const networkFunctions = survey.imports.map(({ name }) => name).filter((name) => /^sock_/.test(name))
     const kind = isProgram ? 'program' : 'task'
-    const warnings = linked?.warnings ?? []
-    return { module, source: digestOf(bytes), admission, kind, networkFunctions, warnings }
+    return { module, source: digestOf(bytes), admission, kind, networkFunctions }
   } catch (error) {
     throw explained(error, reasons)
   }

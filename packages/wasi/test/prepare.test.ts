@@ -89,21 +89,22 @@ describe('prepareTask', () => {
     expect((await refusal(program(() => []))).message).toContain('imports nothing from WASI')
   })
 
-  it('WSM-2 warns that a stack overflow could overwrite data only if the stack cannot be moved to a safe place', async () => {
-    const MIB = 1_048_576
-    const warningsOf = async (top: number, dataAt: number, memoryBytes: number) => {
-      const bytes = program((builder) => {
-        builder.importFunction(WASI, 'proc_exit', [type.i32], [])
-        builder.data(dataAt, [7]).global(type.i32, 'mutable', i32(top))
-        return [0x23, 0, i32(16), 0x6b, 0x22, 0, 0x24, 0]
-      })
-      return (await prepareTask(bytes, { memoryBytes })).warnings
+  const MIB = 1_048_576
+  it.for([
+    ['is moved', 100_000, 64 * MIB, 8 * MIB],
+    ['lies above large static variables', 9 * MIB, 64 * MIB, 8 * MIB],
+    ['has no room to move', 200_000, MIB, 65_536],
+  ] as const)('WSM-2 traps before a stack that %s overwrites data', async ([, top, memoryBytes, size]) => {
+    const trapOf = async (frame: number) => {
+      const builder = new ModuleBuilder()
+      builder.importFunction(WASI, 'proc_exit', [type.i32], [])
+      builder.memory(Math.ceil(top / 65_536), null).exportMemory()
+      builder.data(1024, [7]).global(type.i32, 'mutable', i32(top))
+      const start = builder.func([], [], [type.i32], [0x23, 0, i32(frame), 0x6b, 0x22, 0, 0x24, 0])
+      const { module } = await prepareTask(builder.exportFunction('_start', start).bytes(), { memoryBytes })
+      return runInV8(instrument(module, { maxMemoryBytes: memoryBytes }).bytes, {}).trap
     }
-    const warned = [expect.stringContaining('--stack-first')]
-    expect(await warningsOf(60_000, 1024, 32 * MIB), 'moved').toEqual([])
-    expect(await warningsOf(1024, 1024, 16 * MIB), 'below the data').toEqual([])
-    expect(await warningsOf(60_000, 1024, 16 * MIB), 'no room to move it').toEqual(warned)
-    expect(await warningsOf(9 * MIB, 1024, 32 * MIB), 'large static variables').toEqual(warned)
+    expect([await trapOf(size - 256), await trapOf(size)]).toEqual([null, 'memory-out-of-bounds'])
   })
 
   it('WSM-2 does not blame a refused program for an import that the adapter supplies', async () => {

@@ -22,7 +22,7 @@ it('WSM-6 WSM-2 a stack that could overwrite data is moved above the initial mem
   expect(exports.stack).toMatchObject({ value: 19 * PAGE })
 })
 
-it('WSM-6 WSM-2 a stack is not moved if it lies below the data, is already large enough, or cannot be located', () => {
-  const others = [linked(PAGE, PAGE), linked(8 * PAGE, 1024), linked(PAGE + 2048, 1024, 0x6a)]
-  expect(others.map((program) => withRelocatedStack(program, 7))).toEqual([undefined, undefined, undefined])
+it('WSM-6 WSM-2 a stack is not moved if it lies below the data, or cannot be located', () => {
+  const others = [linked(PAGE, PAGE), linked(PAGE + 2048, 1024, 0x6a)]
+  expect(others.map((program) => withRelocatedStack(program, 7))).toEqual([undefined, undefined])
 })

@@ -1,9 +1,8 @@
 import { digestOf } from '@askee/core'
-import { escapeTerminalText } from '@askee/core/text'
 import { GIB } from '@askee/core/units'
 import type { PreparedTask, PrepareOptions } from '@askee/wasi'
 import type { instrument } from '@askee/wasm'
-import { type Emit, warning } from '../events.ts'
+import type { Emit } from '../events.ts'
 import { OMITTED_PACKAGE_EXIT_CODE } from '../python/archive.ts'
 import { usesSmallRuntime } from '../python/packages.ts'
 import { isDefaultRuntime } from '../python/runtime.ts'
@@ -36,7 +35,7 @@ export async function readAndPrepareModule(
 }
 
 /**
- * Checks and instruments a compiled module, emits its warnings, and returns the task that is signed and sent.
+ * Checks and instruments a compiled module, and returns the task that is signed and sent.
  * @throws AskeeError `wasm/*` with every reason for the rejection, and advice on building the module
  */
 export async function prepareModule(
@@ -53,7 +52,6 @@ export async function prepareModule(
   }
   const { task, digest } = await convertModuleWithCache(module, options, 'as a task', convert, emit)
   moduleDigests.set(task.module, digest)
-  for (const text of task.warnings) emit(warning('module', `${escapeTerminalText(path)}: ${text}`))
   return task
 }
 

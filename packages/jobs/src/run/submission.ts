@@ -27,7 +27,7 @@ import { prepareWithinLimits } from '../campaign/plan.ts'
 import { type CampaignDraft, MAX_CAMPAIGN_TASKS, submitCampaign } from '../campaign/send.ts'
 import { assertWithinInvitationLimits, resolveCampaignTerms } from '../campaign/terms.ts'
 import { type UsageDetails, usageError } from '../errors.ts'
-import { type Emit, warning } from '../events.ts'
+import type { Emit } from '../events.ts'
 import type { JobHost } from '../host.ts'
 import { createDuplicatePathError } from '../inputs/task-paths.ts'
 import type { CampaignOptions } from '../options.ts'
@@ -90,7 +90,7 @@ export function submitRun(
       limits: await resolveLimits(resolved.options, resolved.work),
       areCeilings: true,
     }
-    const plan = { ...planned, ...(await loadProgram(run.program, readBlock, planned, emit)) }
+    const plan = { ...planned, ...(await loadProgram(run.program, readBlock, planned)) }
     const { work, limits, options, kind } = plan
     assertWithinInvitationLimits(work, limits)
     const inputs = await encodeInputs(run, kind, readBlock)
@@ -120,7 +120,6 @@ async function loadProgram(
   program: RunSubmission['program'],
   readBlock: ReadBlock,
   plan: Pick<CampaignDraft, 'limits' | 'options'>,
-  emit: Emit,
 ): Promise<Pick<CampaignDraft, 'task' | 'limits'> & Pick<PreparedTask, 'kind'>> {
   if (typeof program !== 'string') return { task: { stored: program }, limits: plan.limits, kind: 'program' }
   const [{ prepareTask }, module] = await Promise.all([import('@askee/wasi'), readBlock(program)])
@@ -128,7 +127,6 @@ async function loadProgram(
     (memoryBytes) => prepareTask(module, { input: 'described', isObserved: true, memoryBytes }),
     plan,
   )
-  for (const text of task.warnings) emit(warning('module', text))
   return { task, limits, kind: task.kind }
 }
 

@@ -53,6 +53,8 @@ export interface LinkPlan {
    * below `maxPages` (docs/reference/protocol/leases.md, "Long campaigns").
    */
   readonly guard?: string
+  /** The program traps if its stack pointer, global 0, falls below this address. */
+  readonly stackLimit?: number | undefined
 }
 
 /**
@@ -117,7 +119,8 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
   const code = new ByteWriter(own.bytes.byteLength + library.byteLength).u32(bodyCount)
   const ended = exported(linked, plan.ended, KIND.global)
   const memory = { size: libraryFunction(plan.memory.size), grow: libraryFunction(plan.memory.grow) }
-  writeRemappedBodies(code, own, { call: indexOf.program, global: (index) => index, memory })
+  const { stackLimit } = plan
+  writeRemappedBodies(code, own, { call: indexOf.program, global: (index) => index, memory, stackLimit })
   const guard = plan.guard === undefined ? -1 : exported(linked, plan.guard, KIND.global)
   const global = (index: number): number =>
     index === ended ? flag : own.globals.length + (index === guard ? linked.globals.length : index)

@@ -19,27 +19,27 @@ interface ExposedStack {
   readonly globalCount: number
   /** Byte offset in the module of the global that follows the stack pointer. */
   readonly otherGlobals: number
-  /** Bytes from the end of the data segments to the stack's top. Zero-initialized variables share them with the stack. */
-  readonly gap: number
+  /** The initial stack pointer. The module does not record the stack's size. */
+  readonly top: number
 }
 
 /**
- * Whether a stack overflow would overwrite the program's data instead of trapping, as with clang's default layout.
+ * Returns the top of a stack whose overflow would overwrite the program's data instead of trapping, as with clang's default layout.
  * @throws AskeeError `wasm/malformed`
  */
-export function canStackOverwriteData(program: Uint8Array): boolean {
-  return exposedStackOf(program) !== undefined
+export function findExposedStackTop(program: Uint8Array): number | undefined {
+  return exposedStackOf(program)?.top
 }
 
 /**
  * Adds `pages` pages to the program's initial memory and moves its stack there. The program must not use these pages for
  * anything else.
- * @returns undefined if the stack needs no move (it cannot overwrite data, or may already be that large) or cannot be located
+ * @returns undefined if the stack cannot overwrite data, or cannot be located
  * @throws AskeeError `wasm/malformed`
  */
 export function withRelocatedStack(program: Uint8Array, pages: number): Uint8Array | undefined {
   const stack = exposedStackOf(program)
-  if (stack === undefined || stack.gap >= pages * PAGE_BYTES) return undefined
+  if (stack === undefined) return undefined
   const { memory, globals, globalCount, otherGlobals } = stack
 
   const limits = new ByteReader(program, memory.start + 2, memory.end)
@@ -61,9 +61,9 @@ function exposedStackOf(program: Uint8Array): ExposedStack | undefined {
   const reader = new ByteReader(program, globals.start, globals.end)
   const globalCount = reader.u32()
   if (VARIABLE.some((byte) => reader.u8() !== byte)) return undefined
-  const top = reader.s32()
+  const top = reader.s32() >>> 0
   const last = readDisjointSegments(program, data).at(-1)
   if (last === undefined || last.to > top) return undefined
   if (!PROLOGUE.test(Buffer.from(program.subarray(code.start, code.end)).toString('latin1'))) return undefined
-  return { memory, globals, globalCount, otherGlobals: reader.pos, gap: top - last.to }
+  return { memory, globals, globalCount, otherGlobals: reader.pos, top }
 }

@@ -185,8 +185,8 @@ export function createCampaignHandlers(
       const { body } = request
       if (body === undefined) throw new AskeeError('control/bad-request', 'expected application/octet-stream')
       const options = { ...request.query, input: 'described' } as const
-      const { module, kind, networkFunctions, warnings } = await prepareTask(body, options)
-      return { module: await blocks.put(module), kind, networkFunctions, warnings }
+      const { module, kind, networkFunctions } = await prepareTask(body, options)
+      return { module: await blocks.put(module), kind, networkFunctions, warnings: [] }
     },
   }
 }
