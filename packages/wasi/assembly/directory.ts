@@ -4,7 +4,7 @@
  */
 import { findInImage, loadFromImage } from './image'
 import { allocateBlock, allocateOrTrap, freeBlock, getField, heapBase, setField } from './memory'
-import { addLinks, IN_IMAGE, inodeSource, inodeType, releaseInode, retainInode, TYPE_DIRECTORY } from './nodes'
+import { addLinks, IN_IMAGE, inodeSize, inodeSource, inodeType, releaseInode, retainInode, TYPE_DIRECTORY } from './nodes'
 
 export const MAX_NAME_BYTES: u32 = 1024
 
@@ -32,10 +32,12 @@ export const ENTRY_FLAGS: u32 = 28
 export const ENTRY_NAME_LENGTH: u32 = 32
 export const ENTRY_NAME: u32 = 36
 
-/** Flag for an entry that is left out of listings and of the task's output. */
+/** Flag for an entry that is left out of listings, and cannot be removed or renamed. */
 export const FLAG_HIDDEN: u32 = 1
-/** Flag for an entry that came with the task, and cannot be removed or renamed. */
-export const FLAG_FIXED: u32 = 2
+/** Flag for an entry that came with the task. */
+const FLAG_SENT: u32 = 2
+/** Flag for a hidden entry that is left out of the task's output too. */
+export const FLAG_SCRATCH: u32 = 4
 /** The cookie of a directory's first entry. Cookies 0 and 1 belong to `.` and `..`. */
 const FIRST_COOKIE: u32 = 2
 
@@ -123,9 +125,9 @@ export function addEntry(directory: u32, inode: u32, flags: u32): u32 {
   return entry
 }
 
-/** Adds an entry that the program cannot remove or rename. Traps if memory is exhausted. */
+/** Adds an entry that came with the task. Traps if memory is exhausted. */
 export function addFixedEntry(directory: u32, inode: u32, flags: u32): u32 {
-  const entry = inode == 0 ? 0 : addEntry(directory, inode, flags | FLAG_FIXED)
+  const entry = inode == 0 ? 0 : addEntry(directory, inode, flags | FLAG_SENT)
   if (entry == 0) unreachable()
   return entry
 }
@@ -179,6 +181,22 @@ export function removeEntry(entry: u32): void {
   freeBlock(entry, ENTRY_NAME + getField(entry, ENTRY_NAME_LENGTH))
 }
 
+/** Removes an entry for the program, so that no later lookup finds it in the image again. It overwrites `nameBuffer`. */
+export function unlinkEntry(entry: u32): void {
+  if ((getField(entry, ENTRY_FLAGS) & FLAG_SENT) != 0) loadEntries(getField(entry, ENTRY_PARENT))
+  removeEntry(entry)
+}
+
+export function isEmptyDirectory(directory: u32): bool {
+  return firstEntry(directory) == 0 && !(hasUnloadedEntries(directory) && inodeSize(directory) > 0)
+}
+
+function loadEntries(directory: u32): void {
+  if (!hasUnloadedEntries(directory)) return
+  loadFromImage(directory)
+  setField(directory, IS_LOADED, 1)
+}
+
 /** Removes an entry that may have children, such as the hidden /tmp, so that a new file can take its name. */
 export function displaceEntry(entry: u32): void {
   // Keep the inode, because its children still refer to it.
@@ -192,7 +210,7 @@ export function isHiddenDirectory(entry: u32): bool {
 }
 
 export function unhideEntry(entry: u32): void {
-  setField(entry, ENTRY_FLAGS, getField(entry, ENTRY_FLAGS) & ~FLAG_HIDDEN)
+  setField(entry, ENTRY_FLAGS, getField(entry, ENTRY_FLAGS) & ~(FLAG_HIDDEN | FLAG_SCRATCH))
 }
 
 export function entryInParent(directory: u32): u32 {
@@ -211,10 +229,7 @@ export function firstEntry(directory: u32): u32 {
 
 /** Returns a directory's first entry whose cookie is at least `cookie`, or 0 if there is none. */
 export function seekEntry(directory: u32, cookie: u64): u32 {
-  if (hasUnloadedEntries(directory)) {
-    loadFromImage(directory)
-    setField(directory, IS_LOADED, 1)
-  }
+  loadEntries(directory)
   let entry = getField(directory, CURSOR)
   if (entry == 0 || getField(entry, ENTRY_COOKIE) > cookie) entry = getField(directory, FIRST)
   while (entry != 0 && getField(entry, ENTRY_COOKIE) < cookie) entry = getField(entry, ENTRY_NEXT)

@@ -3,11 +3,12 @@ import { inputRead } from './abi'
 import { contentAddress, contiguousBytes, freeContent, reserveCapacity } from './content'
 import { NOSPC, OK } from './errno'
 import { readImage } from './image'
-import { getField64, setField64 } from './memory'
+import { getField64, setField, setField64 } from './memory'
 import {
-  IN_IMAGE, IN_INPUT, INODE_SIZE, INODE_START, inodeSize, inodeSource, inodeType, markModified, NULL_DEVICE,
-  RANDOM_DEVICE, TYPE_DEVICE,
+  IN_IMAGE, IN_INPUT, IN_MEMORY, INODE_SIZE, INODE_SOURCE, INODE_START, inodeSize, inodeSource, inodeType,
+  markModified, NULL_DEVICE, RANDOM_DEVICE, TYPE_DEVICE,
 } from './nodes'
+import { failToCopy } from './output'
 import { random_get } from './random'
 
 /** Copies up to `length` bytes of a file or device to `address`, and returns how many were copied. */
@@ -33,9 +34,20 @@ export function readInode(inode: u32, position: u64, address: u32, length: u32):
   return bytes
 }
 
-/** Writes to a device or a file in memory. A hole before `position` is filled with zeros. */
+/** Gives the task its own copy of a sent file's first `size` bytes. Traps without memory, because few programs check a write. */
+export function copyToMemory(inode: u32, size: u64): void {
+  if (inodeSource(inode) == IN_MEMORY) return
+  if (!reserveCapacity(inode, size)) failToCopy()
+  const end = <u32>size
+  for (let at: u32 = 0; at < end; at += contiguousBytes(at, end))
+    readInode(inode, at, contentAddress(inode, at), contiguousBytes(at, end))
+  setField(inode, INODE_SOURCE, IN_MEMORY)
+}
+
+/** Writes to a device or a file. A hole before `position` is filled with zeros. */
 export function writeInode(inode: u32, position: u64, address: u32, length: u32): i32 {
   if (inodeType(inode) == TYPE_DEVICE || length == 0) return OK
+  copyToMemory(inode, inodeSize(inode))
   if (position > u32.MAX_VALUE || !reserveCapacity(inode, position + length)) return NOSPC
   if (position > inodeSize(inode)) resizeInode(inode, position)
   const start = <u32>position
@@ -47,8 +59,9 @@ export function writeInode(inode: u32, position: u64, address: u32, length: u32)
   return OK
 }
 
-/** Truncates a file in memory, or extends it with zeros. */
+/** Truncates a file, or extends it with zeros. */
 export function resizeInode(inode: u32, size: u64): i32 {
+  copyToMemory(inode, min(size, inodeSize(inode)))
   if (size == 0) freeContent(inode)
   else if (!reserveCapacity(inode, size)) return NOSPC
   const end = <u32>size

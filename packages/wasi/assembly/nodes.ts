@@ -11,7 +11,7 @@ export const TYPE_DIRECTORY: u32 = 3
 export const TYPE_FILE: u32 = 4
 export const TYPE_SYMLINK: u32 = 7
 
-/** The possible sources of an inode's content. Only content in memory can be modified. */
+/** The possible sources of an inode's content. A change first copies it to memory. */
 export const IN_MEMORY: u32 = 0
 export const IN_INPUT: u32 = 1
 export const IN_IMAGE: u32 = 2
@@ -23,7 +23,7 @@ export const STDERR: u32 = 7
 
 /** Field offsets in an inode. The fields of content.ts, or of directory.ts for a directory, come before these. */
 const TYPE: u32 = CONTENT_FIELDS_BYTES
-const SOURCE: u32 = TYPE + 4
+export const INODE_SOURCE: u32 = TYPE + 4
 const LINKS: u32 = TYPE + 8
 /** Offset of the reference count: the directory entries and open files that refer to the inode. */
 const REFERENCES: u32 = TYPE + 12
@@ -45,7 +45,7 @@ export function createInode(type: u32, source: u32, start: u64 = 0, size: u64 = 
   if (inode == 0) return 0
   memory.fill(heapBase + inode, 0, INODE_BYTES)
   setField(inode, TYPE, type)
-  setField(inode, SOURCE, source)
+  setField(inode, INODE_SOURCE, source)
   setField64(inode, NUMBER, ++lastNumber)
   setField64(inode, INODE_START, start)
   setField64(inode, INODE_SIZE, size)
@@ -59,7 +59,7 @@ export function inodeType(inode: u32): u32 {
 }
 
 export function inodeSource(inode: u32): u32 {
-  return getField(inode, SOURCE)
+  return getField(inode, INODE_SOURCE)
 }
 
 export function inodeSize(inode: u32): u64 {

@@ -6,7 +6,7 @@ import { logWrite, outputWrite } from './abi'
 import { contentAddress, contiguousBytes } from './content'
 import {
   ENTRY_FLAGS, ENTRY_INODE, ENTRY_NAME, ENTRY_NAME_LENGTH, ENTRY_NEXT, ENTRY_PARENT, entryInParent, firstEntry,
-  FLAG_HIDDEN, rootDirectory,
+  FLAG_SCRATCH, rootDirectory,
 } from './directory'
 import { allocateOrTrap, getField, heapBase, setField } from './memory'
 import { IN_MEMORY, inodeSize, inodeSource, inodeType, TYPE_DIRECTORY, TYPE_FILE, TYPE_SYMLINK } from './nodes'
@@ -58,7 +58,24 @@ export function writeStream(isError: bool, vectors: u32, count: u32): u32 {
   return total
 }
 
-/** Writes the files that the program created, and its exit code. */
+/** Ends the task with "out of memory to copy a sent file", written as little-endian numbers. */
+export function failToCopy(): void {
+  if (!isPlainMode) {
+    beginRecord(STDERR_RECORD, 34)
+    writeText(0x6d20666f2074756f)
+    writeText(0x6f742079726f6d65)
+    writeText(0x20612079706f6320)
+    writeText(0x6c696620746e6573)
+    writeText(0xa65)
+  }
+  unreachable()
+}
+
+export function writeText(text: u64): void {
+  for (let rest = text; rest != 0; rest >>= 8) writeNumber(<u32>rest, 1)
+}
+
+/** Writes the files that the program created or changed, and its exit code. */
 export function finishOutput(code: i32): void {
   if (isPlainMode) return
   writeFiles(rootDirectory, 0)
@@ -69,7 +86,7 @@ export function finishOutput(code: i32): void {
 /** Writes the files below a directory to the output, recursively. Symbolic links are written as copies. */
 function writeFiles(directory: u32, prefixBytes: u32): void {
   for (let entry = firstEntry(directory); entry != 0; entry = getField(entry, ENTRY_NEXT)) {
-    if ((getField(entry, ENTRY_FLAGS) & FLAG_HIDDEN) != 0) continue
+    if ((getField(entry, ENTRY_FLAGS) & FLAG_SCRATCH) != 0) continue
     const pathBytes = prefixBytes + getField(entry, ENTRY_NAME_LENGTH)
     let inode = getField(entry, ENTRY_INODE)
     if (inodeType(inode) == TYPE_DIRECTORY) writeFiles(inode, pathBytes + 1)

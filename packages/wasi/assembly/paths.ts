@@ -3,16 +3,16 @@ import {
   duplicateDescriptor, hasRight, lowestUnusedDescriptor, openDescriptor, RIGHT_TRUNCATE, RIGHT_WRITE,
 } from './descriptors'
 import {
-  addEntry, displaceEntry, ENTRY_FLAGS, ENTRY_PARENT, entryInParent, firstEntry, FLAG_FIXED, isHiddenDirectory,
-  parentDirectory, removeEntry, rootDirectory, unhideEntry,
+  addEntry, displaceEntry, ENTRY_FLAGS, ENTRY_INODE, ENTRY_NEXT, ENTRY_PARENT, entryInParent, FLAG_HIDDEN, isEmptyDirectory,
+  isHiddenDirectory, parentDirectory, rootDirectory, seekEntry, unhideEntry, unlinkEntry,
 } from './directory'
 import {
   EXIST, INVAL, ISDIR, LOOP, MFILE, NAMETOOLONG, NOENT, NOSPC, NOTCAPABLE, NOTDIR, NOTEMPTY, OK, PERM, ROFS,
 } from './errno'
-import { readInode, resizeInode, writeInode } from './io'
+import { copyToMemory, readInode, resizeInode, writeInode } from './io'
 import { getField } from './memory'
 import {
-  createInode, IN_MEMORY, inodeSource, inodeType, markModified, releaseInode, retainInode, setTimes, TYPE_DIRECTORY,
+  createInode, IN_MEMORY, inodeSize, inodeType, markModified, releaseInode, retainInode, setTimes, TYPE_DIRECTORY,
   TYPE_FILE, TYPE_SYMLINK, writeStat,
 } from './nodes'
 import {
@@ -48,7 +48,7 @@ function link(inode: u32): i32 {
   else if (addEntry(resolvedParent, inode, 0) == 0) error = NOSPC
   else {
     if (isHiddenDirectory(resolvedEntry)) displaceEntry(resolvedEntry)
-    else if (resolvedEntry != 0) removeEntry(resolvedEntry)
+    else if (resolvedEntry != 0) unlinkEntry(resolvedEntry)
     markModified(resolvedParent)
   }
   releaseInode(inode)
@@ -89,7 +89,6 @@ export function path_open(
     if (type == TYPE_SYMLINK) return LOOP
     if (type == TYPE_DIRECTORY && writes) return ISDIR
     if (type != TYPE_DIRECTORY && (how & O_DIRECTORY) != 0) return NOTDIR
-    if (type == TYPE_FILE && writes && inodeSource(inode) != IN_MEMORY) return ROFS
     if (type == TYPE_FILE && truncates) resizeInode(inode, 0)
   }
   store<i32>(result, fd)
@@ -120,7 +119,7 @@ export function path_create_directory(from: i32, path: u32, length: u32): i32 {
   const error = resolvePath(from, path, length, false)
   if (error != OK) return error
   if (resolvedInode == 0) return link(createInode(TYPE_DIRECTORY, IN_MEMORY))
-  if (!isHiddenDirectory(resolvedEntry)) return EXIST
+  if (!isHiddenDirectory(resolvedEntry) || resolvedParent != rootDirectory) return EXIST
   unhideEntry(resolvedEntry)
   return OK
 }
@@ -137,7 +136,7 @@ function remove(from: i32, path: u32, length: u32, isDirectory: bool): i32 {
   let error = resolvePathOrFail(from, path, length, false)
   if (error == OK) error = checkRemovable(isDirectory)
   if (error != OK) return error
-  removeEntry(resolvedEntry)
+  unlinkEntry(resolvedEntry)
   markModified(resolvedParent)
   return OK
 }
@@ -146,8 +145,8 @@ function remove(from: i32, path: u32, length: u32, isDirectory: bool): i32 {
 function checkRemovable(isDirectory: bool): i32 {
   if ((inodeType(resolvedInode) == TYPE_DIRECTORY) != isDirectory) return isDirectory ? NOTDIR : ISDIR
   if (resolvedEntry == 0) return INVAL
-  if ((getField(resolvedEntry, ENTRY_FLAGS) & FLAG_FIXED) != 0) return ROFS
-  return isDirectory && firstEntry(resolvedInode) != 0 ? NOTEMPTY : OK
+  if ((getField(resolvedEntry, ENTRY_FLAGS) & FLAG_HIDDEN) != 0) return ROFS
+  return isDirectory && !isEmptyDirectory(resolvedInode) ? NOTEMPTY : OK
 }
 
 export function path_rename(from: i32, path: u32, length: u32, to: i32, newPath: u32, newLength: u32): i32 {
@@ -159,15 +158,24 @@ export function path_rename(from: i32, path: u32, length: u32, to: i32, newPath:
   if (error != OK) return error
   if (entry == 0) return INVAL
   if (resolvedInode == inode) return OK
-  if ((getField(entry, ENTRY_FLAGS) & FLAG_FIXED) != 0) return ROFS
+  if ((getField(entry, ENTRY_FLAGS) & FLAG_HIDDEN) != 0) return ROFS
   for (let above = resolvedParent; above != parentDirectory(above); above = parentDirectory(above))
     if (above == inode) return INVAL
   if (!isVacant()) error = checkRemovable(inodeType(inode) == TYPE_DIRECTORY)
   if (error == OK) error = link(inode)
   if (error != OK) return error
   markModified(getField(entry, ENTRY_PARENT))
-  removeEntry(entry)
+  unlinkEntry(entry)
+  copySentFiles(inode)
   return OK
+}
+
+/** Copies the sent files at or below an inode to memory, so that the output has them under their new names. */
+function copySentFiles(inode: u32): void {
+  if (inodeType(inode) == TYPE_FILE) copyToMemory(inode, inodeSize(inode))
+  if (inodeType(inode) != TYPE_DIRECTORY) return
+  for (let entry = seekEntry(inode, 0); entry != 0; entry = getField(entry, ENTRY_NEXT))
+    copySentFiles(getField(entry, ENTRY_INODE))
 }
 
 export function path_link(

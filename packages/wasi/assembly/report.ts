@@ -7,7 +7,7 @@ import {
 } from './directory'
 import { getField, heapBase } from './memory'
 import { createInode, IN_MEMORY, retainInode, TYPE_DIRECTORY, TYPE_FILE } from './nodes'
-import { beginEmptyFile, writeNumber } from './output'
+import { beginEmptyFile, writeNumber, writeText } from './output'
 import { SLASH } from './resolve'
 
 const MAX_FINDINGS: u32 = 10_000
@@ -75,10 +75,6 @@ function beginFinding(kind: u64, moreBytes: u32): void {
 
 function textLength(text: u64): u32 {
   return 8 - <u32>clz(text) / 8
-}
-
-function writeText(text: u64): void {
-  for (let rest = text; rest != 0; rest >>= 8) writeNumber(<u32>rest, 1)
 }
 
 /** Copies a directory's path to `nameBuffer`, with a slash at both ends. Returns the address after it. */

@@ -1,9 +1,11 @@
-/** Sets up the standard streams, /tmp and /dev. Both are hidden, because the root is the working directory. */
+/** Sets up the standard streams, /tmp, /home and /dev. All are hidden, because the root is the working directory. */
 import { ALL_RIGHTS, getInode, openDescriptor, RIGHT_WRITE } from './descriptors'
-import { addFixedEntry, ENTRY_INODE, findEntry, FLAG_HIDDEN, nameBuffer, rootDirectory, setName } from './directory'
+import {
+  addFixedEntry, ENTRY_FLAGS, ENTRY_INODE, findEntry, FLAG_HIDDEN, FLAG_SCRATCH, nameBuffer, rootDirectory, setName,
+} from './directory'
 import { OK } from './errno'
 import { ROOT_DESCRIPTOR } from './files'
-import { getField, heapBase, setField64 } from './memory'
+import { getField, heapBase, setField, setField64 } from './memory'
 import {
   createInode, IN_INPUT, inodeType, NULL_DEVICE, RANDOM_DEVICE, STDERR, STDOUT, TYPE_DEVICE, TYPE_DIRECTORY, TYPE_FILE,
   TYPE_STREAM, ZERO_DEVICE,
@@ -17,6 +19,8 @@ export function openStandardFiles(stdinStart: u32, stdinSize: u32): void {
   openOrTrap(ROOT_DESCRIPTOR, rootDirectory, ALL_RIGHTS)
 
   provide(rootDirectory, 0x70_6d74 /* tmp */, createInode(TYPE_DIRECTORY, IN_INPUT))
+  const home = provide(rootDirectory, 0x656d_6f68 /* home */, createInode(TYPE_DIRECTORY, IN_INPUT), 0)
+  if (inodeType(home) == TYPE_DIRECTORY) provide(home, 0x6568_6361_632e /* .cache */, createInode(TYPE_DIRECTORY, IN_INPUT))
   const dev = provide(rootDirectory, 0x76_6564 /* dev */, createInode(TYPE_DIRECTORY, IN_INPUT))
   if (inodeType(dev) != TYPE_DIRECTORY) return
   provide(dev, 0x6c6c_756e /* null */, createInode(TYPE_DEVICE, NULL_DEVICE))
@@ -36,9 +40,12 @@ function openOrTrap(fd: i32, inode: u32, rights: u64): void {
  * Adds a hidden entry, unless the task has a file of that name. Returns the inode that the name then refers to.
  * @param text the name as a little-endian number, because the adapter can have no static data
  */
-function provide(directory: u32, text: u64, inode: u32): u32 {
+function provide(directory: u32, text: u64, inode: u32, flags: u32 = FLAG_SCRATCH): u32 {
   setField64(nameBuffer, 0, text)
   setName(heapBase + nameBuffer, 8 - <u32>clz(text) / 8)
-  const entry = findEntry(directory)
-  return getField(entry != 0 ? entry : addFixedEntry(directory, inode, FLAG_HIDDEN), ENTRY_INODE)
+  let entry = findEntry(directory)
+  if (entry == 0) entry = addFixedEntry(directory, inode, FLAG_HIDDEN)
+  const known = getField(entry, ENTRY_FLAGS)
+  if ((known & FLAG_HIDDEN) != 0) setField(entry, ENTRY_FLAGS, known | flags)
+  return getField(entry, ENTRY_INODE)
 }

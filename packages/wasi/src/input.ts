@@ -17,7 +17,7 @@ export interface ProgramInput<Content = Uint8Array> {
   readonly args: readonly string[]
   readonly env?: Readonly<Record<string, string>>
   readonly stdin?: Content
-  /** Read-only files in the program's working directory. */
+  /** Files in the program's working directory. */
   readonly files?: readonly ProgramFile<Content>[]
   /** Folders that exist even if no file lies in them. */
   readonly folders?: readonly string[]

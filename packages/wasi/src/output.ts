@@ -7,7 +7,7 @@ import { extractReport, type TaskReport } from './report.ts'
 export interface ProgramOutput {
   readonly stdout: Uint8Array
   readonly stderr: Uint8Array
-  /** Files that the program created outside /tmp and did not delete. No path leads outside the program's working directory. */
+  /** Files that the program created or changed, outside /tmp and /home/.cache. No path leads outside its working directory. */
   readonly files: readonly ProgramFile[]
   /** Null if the program did not finish; the task's trap gives the reason. */
   readonly exitCode: number | null

@@ -76,6 +76,11 @@ describe.skipIf(program === undefined)('the environment of a program', () => {
     expect((await run('mkdir tmp put tmp/a')).paths).toEqual(['tmp/a'])
   })
 
+  it('WSM-12 outputs the files of the home folder, except for caches', async () => {
+    const { lines, paths } = await run('put /home/a put /home/.b put /home/.cache/c count .')
+    expect([lines, paths]).toEqual([['0'], ['home/a', 'home/.b']])
+  })
+
   it('WSM-6 reports and enforces the access rights of file descriptors', async () => {
     expect((await run('rights')).paths).toEqual(['file'])
   })
@@ -103,12 +108,8 @@ describe.skipIf(program === undefined)('the WASI adapter with shared files', () 
     expect(await imports(false)).not.toContain('shared_read')
   })
 
-  it('CMP-11 mounts files read-only, with absolute paths hidden from listings', async () => {
-    const { lines } = await run(
-      'cat ref/größe.fa cat /usr/lib/x.zip cat ref/a read-only ref/b ls .',
-      {},
-      image,
-    )
+  it('CMP-11 mounts files, with absolute paths hidden from listings', async () => {
+    const { lines } = await run('cat ref/größe.fa cat /usr/lib/x.zip cat ref/a ls .', {}, image)
     expect(lines).toEqual([
       'ref/größe.fa=ACGT',
       '/usr/lib/x.zip=library',
@@ -121,7 +122,37 @@ describe.skipIf(program === undefined)('the WASI adapter with shared files', () 
     const files = ['ref/b', 'ref/c'].map((path) => ({ path, bytes: utf8('own') }))
     const { lines, paths } = await run('put ref/d put /usr/cache cat ref/b ls ref', { files }, image)
     expect(lines).toEqual(['ref/b=own', 'b', 'c', 'd', 'bb', 'größe.fa'])
-    expect(paths).toEqual(['ref/d'])
+    expect(paths).toEqual(['ref/d', 'usr/cache'])
+  })
+
+  describe.for(['input', 'image'])('a file of the %s', (place) => {
+    const sent = [
+      ['d/a', 'first'],
+      ['d/b', 'second'],
+    ] as const
+    const MISSING = 'd/a: No such file or directory'
+
+    it.for([
+      ['open d/a cat d/a', ['d/a=first'], {}],
+      ['update d/a cat d/a', ['d/a=fXrst'], { 'd/a': 'fXrst' }],
+      ['truncate d/a put d/b cat d/a', ['d/a=fi'], { 'd/a': 'fi', 'd/b': 'new' }],
+      ['remove d remove d/a cat d/a ls d', ['Directory not empty', 'removed', MISSING, 'b'], {}],
+      ['rename d/a c cat d/a', [MISSING], { c: 'first' }],
+      ['put c rename c d/a remove d/a cat d/a', ['removed', MISSING], {}],
+      ['rename d e cat d/a', [MISSING], { 'e/a': 'first', 'e/b': 'second' }],
+    ] as const)("WSM-12 is the task's own copy in: %s", async ([command, expected, returned]) => {
+      const own = sent.map(([path, content]) => ({ path, bytes: utf8(content) }))
+      const { lines, files } = await (place === 'image'
+        ? run(command, {}, imageOf(sent))
+        : run(command, { files: own }))
+      expect(lines).toEqual(expected)
+      expect(Object.fromEntries(files.map(({ path, bytes }) => [path, text(bytes)]))).toEqual(returned)
+    })
+  })
+
+  it('WSM-12 fails a task that changes a sent file which does not fit into its memory', async () => {
+    const { index } = computeImageLayout([{ path: 'huge', size: 5e9 }])
+    await expect(run('update huge', {}, index)).rejects.toThrow('out of memory to copy a sent file')
   })
 
   it('CMP-11 reports the size of a file above 4 GiB', async () => {

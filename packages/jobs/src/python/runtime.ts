@@ -90,8 +90,13 @@ export async function findRuntime(
   const library = existsSync(archive)
     ? [ARCHIVE, 'python315.zip'].flatMap((name) => [...walkFiles(archive, `${LIBRARY}/${name}`, emit)])
     : [...(folder === undefined ? [] : walkFiles(folder, LIBRARY, emit))]
-  // Compiled modules would become output. Matplotlib needs a folder that it can write.
-  const env = { PYTHONDONTWRITEBYTECODE: '1', HOME: '/tmp', MPLBACKEND: 'agg' }
+  // Compiled modules and Matplotlib's list of fonts would become output.
+  const env = {
+    PYTHONDONTWRITEBYTECODE: '1',
+    HOME: '/home',
+    MPLCONFIGDIR: '/tmp/.matplotlib',
+    MPLBACKEND: 'agg',
+  }
   const args = ['/usr/local/bin/python.wasm', '-c', LAUNCHER]
   // The Python package identifies the runtime by this folder's name.
   const version = basename(dirname(module)).split('-').at(-1)

@@ -57,13 +57,6 @@ export const UNSUPPORTED: readonly Unsupported[] = [
     advice: 'A task has no network or sockets. Download the data on your computer, and send it as a file',
   },
   {
-    // NumPy fails to open a sent file for writing, before the stand-in for `mmap` can give its advice.
-    calls: [],
-    starts: [],
-    error: raw`memmap\.py", line \d+, in __new__\s+OSError: \[Errno \d+\] Read-only`,
-    advice: 'A task cannot write through a memory map. Use mmap_mode="r" or "c" (for np.memmap, mode=)',
-  },
-  {
     calls: [],
     starts: [],
     error: raw`too large to convert to C (?:long|ssize_t)\b(?! long)|invalid dims: array size|dimensions are too large`,

@@ -155,7 +155,7 @@ export class TaskReports {
       (tasks, { left = '' }) =>
         note(
           'unreturned-file',
-          `${tasks} created a file that is not returned, such as ${escapeTerminalText(left)}. To get it, write it to a relative path, not to /tmp or the home folder`,
+          `${tasks} created a file that is not returned, such as ${escapeTerminalText(left)}. To get it, write it to a relative path, not to /tmp`,
         ),
     )
   }

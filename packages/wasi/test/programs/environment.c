@@ -103,10 +103,11 @@ int main(int argc, char **argv) {
     else if (!strcmp(*word, "put")) put(*++word, "new");
     else if (!strcmp(*word, "rename")) assert(rename(word[1], word[2]) == 0), word += 2;
     else if (!strcmp(*word, "mkdir")) assert(mkdir(*++word, 0755) == 0);
-    else if (!strcmp(*word, "read-only")) {
-      assert(open(*++word, O_WRONLY) < 0 && errno == EROFS);
-      assert(unlink(*word) < 0 && errno == EROFS && rename(*word, "other") < 0 && errno == EROFS);
-    } else if (!strcmp(*word, "size")) {
+    else if (!strcmp(*word, "remove")) printf("%s\n", remove(*++word) == 0 ? "removed" : strerror(errno));
+    else if (!strcmp(*word, "truncate")) assert(truncate(*++word, 2) == 0);
+    else if (!strcmp(*word, "open")) assert(open(*++word, O_RDWR) >= 0);
+    else if (!strcmp(*word, "update")) assert(pwrite(open(*++word, O_RDWR), "X", 1, 1) == 1);
+    else if (!strcmp(*word, "size")) {
       struct stat about;
       assert(stat(*++word, &about) == 0);
       printf("%lld\n", (long long)about.st_size);

@@ -34,8 +34,8 @@ CHANGES = {
     "sqlite3.connect": (0,),
 }
 _WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT
-#: How the relative path of a temporary file starts: it is outside the task's folder, or in its `tmp`.
-_TEMPORARY_PREFIXES = (os.pardir + os.sep, "tmp/")
+#: How the relative path of a temporary file starts: it is outside the task's folder, in `tmp` or a cache.
+_TEMPORARY_PREFIXES = (os.pardir + os.sep, "tmp/", "home/.cache/")
 
 
 def changed_paths(event: str, args: AuditArgs) -> list[str]:
@@ -70,6 +70,8 @@ class FileTracker:
         #: The paths that imports and the initializer created. They stay for all calls.
         self._created_by_setup: set[str] = set()
         self._created_by_call: set[str] = set()
+        #: The earlier state of each sent file that the call may have changed.
+        self._sent: dict[str, tuple[int, ...] | None] = {}
         #: Whether `set_aside` is running, whose own operations must not be recorded.
         self._is_moving = False
 
@@ -98,7 +100,9 @@ class FileTracker:
         if path in self._created_by_setup:
             # For example, the call appends to a log that the initializer created.
             self.unrestorable_file = os.path.basename(path)
-        # Any other existing file came with the task, and is read-only.
+        else:
+            # Code often opens a sent file for writing, but only reads it.
+            self._sent.setdefault(path, _state_of(path))
 
     def set_aside(self, index: int) -> bool:
         """
@@ -106,6 +110,10 @@ class FileTracker:
 
         Returns whether the call left any files. If a file cannot be moved, this sets `unrestorable_file`.
         """
+        for path, state in self._sent.items():
+            if _state_of(path) != state:
+                self.unrestorable_file = os.path.basename(path)
+        self._sent = {}
         paths = sorted(filter(os.path.lexists, self._created_by_call))
         self._created_by_call = set()
         if not paths:
@@ -132,6 +140,14 @@ class FileTracker:
                 destination = os.path.join(call_folder, relative_path)
                 os.makedirs(os.path.dirname(destination), exist_ok=True)
                 os.rename(path, destination)
+
+
+def _state_of(path: str) -> tuple[int, ...] | None:
+    """Returns a value that changes if the file is written, replaced or removed."""
+    if not os.path.lexists(path):
+        return None
+    stat = os.lstat(path)
+    return stat.st_ino, stat.st_size, stat.st_mtime_ns
 
 
 def _is_importing() -> bool:

@@ -29,7 +29,7 @@ _ALIASES_FILE = "/usr/share/askee/aliases"
 _MAX_PATH_BYTES = 500
 #: These modules read the date only for the time stamp in a file's header.
 _FILE_WRITERS = {"PIL", "gzip", "matplotlib", "tarfile", "zipfile"}
-#: A task's home folder too. Its files are not returned.
+#: Its files are not returned.
 _TEMPORARY_FOLDER = "/tmp"
 _MAX_TEMPORARY_ENTRIES = 1000
 #: The time of the files that came with the task, in nanoseconds.
