@@ -132,10 +132,7 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
   })
 
   it.for([
-    [
-      'c.txt',
-      "n=2: used c.txt, which in a task is the file from data/c.txt, and not this folder's c.txt. Add --files c.txt",
-    ],
+    ['c.txt', "used c.txt, which in a task is the file from FOLDER/ref/c.txt, and not this folder's c.txt"],
     [
       'a.csv',
       'n=2 used a.csv, which in a task is the file from data/a.csv, although this folder has no a.csv',
@@ -143,18 +140,19 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
     ['r.csv', undefined],
     ['invented.csv', undefined],
   ] as const)('WSM-12 judge the use of the base name %s', async ([name, expected]) => {
-    const files = { 'study/data/a.csv': '1', 'study/data/c.txt': '3', 'study/c.txt': '4', 'ref/r.csv': '5' }
-    const { run } = await createStudy(files, () => [`moved-${hex(name)}`])
-    const { text } = await run({ files: ['data/a.csv', 'data/c.txt', '../ref/r.csv'] })
+    const files = { 'study/data/a.csv': '1', 'ref/c.txt': '3', 'study/c.txt': '4', 'ref/r.csv': '5' }
+    const { run, at } = await createStudy(files, () => [`moved-${hex(name)}`])
+    const { text } = await run({ files: ['data/a.csv', '../ref/c.txt', '../ref/r.csv'] })
     if (expected === undefined) expect(text).not.toContain('n=2')
-    else expect(text).toContain(expected)
+    else expect(text).toContain(expected.replace('FOLDER/ref', at('ref')))
   })
 
-  it("WSM-12 are replaced by a warning in advance if a program's file hides a local one", async () => {
-    const { run, write } = await createStudy({ 'study/data/c.txt': '3', 'study/c.txt': '4' }, () => [])
+  it("WSM-12 are replaced by a refusal if a program's file would hide a local one", async () => {
+    const { run, write } = await createStudy({ 'ref/c.txt': '3', 'study/c.txt': '4' }, () => [])
     write('study/p.wasm', ARGUMENT_PRINTER_PROGRAM)
-    const { text } = await run({ files: ['data/c.txt'] }, 'p.wasm')
-    expect(text).toContain('a task that opens c.txt gets the file that is sent from data/c.txt')
+    const files = ['../ref/c.txt']
+    await expect(run({ files }, 'p.wasm')).rejects.toThrow('the shared file ../ref/c.txt, and not c.txt')
+    expect((await run({ files }, 'p.wasm', files)).isSuccess).toBe(true)
   })
 
   it('WSM-12 raise no alarm for absent paths, the system, results and folders that were sent whole', async () => {
@@ -258,3 +256,32 @@ it.runIf(program && process.platform !== 'win32')(
     expect((await run({ all: true }, 'p.wasm', words)).text).not.toContain('looked for')
   },
 )
+
+describe.runIf(program && process.platform !== 'win32')('a program that opens a fixed name', () => {
+  const paths = ['runs/a/model.in', 'runs/b/model.in', 'runs/a/model.cfg', 'runs/b/model.cfg']
+  const start = async (name: string, files: string[]) => {
+    const study = await createStudy(
+      Object.fromEntries(paths.map((path) => [`study/${path}`, path])),
+      () => [],
+    )
+    study.write('study/p.wasm', program as Uint8Array)
+    study.write('study/model.in', 'template')
+    return study.run({ all: true, sweep: [], each: ['runs/*/model.in'], files }, 'p.wasm', [
+      'cat',
+      `./${name}`,
+    ])
+  }
+
+  it.for([
+    ['model.in', 'looked for model.in, but has that file only as its standard input'],
+    ['model.cfg', 'looked for model.cfg, which may be runs/a/model.cfg or runs/b/model.cfg'],
+  ] as const)("WSM-12 does not get another task's %s", async ([name, expected]) => {
+    expect((await start(name, [`runs/a/${name}`])).text).toContain(expected)
+  })
+
+  it('WSM-12 is refused a shared file with the name of its input', async () => {
+    await expect(start('other', ['model.in'])).rejects.toThrow(
+      'shared file model.in, and not runs/a/model.in',
+    )
+  })
+})

@@ -11,6 +11,7 @@ import { type Emit, type JobContext, warning, withProgress } from '../events.ts'
 import { fromRoot, tryStat } from './files.ts'
 import { createInputReader } from './find.ts'
 import { checkLinks } from './links.ts'
+import { createNamesakeFinder, type NamesakeFinder } from './namesakes.ts'
 import { expandInputs } from './patterns.ts'
 import { listFoldersAbove, PrivateFiles } from './private-files.ts'
 import { createDuplicatePathError, type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
@@ -78,6 +79,9 @@ export class CommonFiles {
   /** Whether a local path is a hidden or key-like entry of a sent folder, or lies below one. It accesses no file. */
   readonly isWithheld: Filter
   readonly wording: Wording
+  readonly findNamesake: NamesakeFinder
+  /** The base names that tasks do not get, because they may mean another file. */
+  readonly ambiguousNames = new Map<string, { source: string; namesake: string }>()
   readonly #created = systemClock.now()
   /** The user's files that are sent in the image. */
   readonly #shared: readonly MountedFile[]
@@ -121,6 +125,7 @@ export class CommonFiles {
     { root, emit }: JobContext,
   ) {
     this.wording = wordingOf(init)
+    this.findNamesake = createNamesakeFinder(init.inputs ?? [], root)
     this.isWithheld = (source) => privateFiles.isWithheld(source)
     this.skips = createSkipFilter(init, this.isWithheld)
     const files = (init.code ?? []).filter(({ path, source }) => this.#add(path, source))
@@ -169,7 +174,7 @@ export class CommonFiles {
     return known === undefined
   }
 
-  /** Also shows tasks a named file `a/b.txt` as `b.txt`, if that name is unique. */
+  /** Also shows tasks a named file `a/b.txt` as `b.txt`, if no other file is named so in a place where a task may mean it. */
   #baseNames(named: ReadonlySet<string>): MountedFile[] {
     if (named.size > MAX_BASE_NAMES) return []
     const topNames = new Set(this.files.map(({ path }) => path.split('/')[0]))
@@ -177,9 +182,13 @@ export class CommonFiles {
       this.files.filter(({ source }) => named.has(source)),
       ({ path }) => posix.basename(path),
     )
-    return [...byName].flatMap(([path, [file, other]]) =>
-      file && !other && !topNames.has(path) && this.#add(path, file.source) ? [{ ...file, path }] : [],
-    )
+    return [...byName].flatMap(([path, [file, other]]) => {
+      if (!file || other || topNames.has(path)) return []
+      const { source } = file
+      const namesake = this.findNamesake({ path, source })
+      if (namesake !== undefined) this.ambiguousNames.set(path, { source, namesake })
+      return namesake === undefined && this.#add(path, source) ? [{ ...file, path }] : []
+    })
   }
 
   /** The total size of the user's files. */

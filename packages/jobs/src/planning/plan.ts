@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
-import { relative, resolve } from 'node:path'
+import { basename, relative, resolve } from 'node:path'
 import { escapeTerminalText } from '@askee/core/text'
 import type { SharedImageReader } from '@askee/sandbox'
 import { MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
 import { usageError } from '../errors.ts'
-import { type Emit, type JobContext, warning } from '../events.ts'
+import type { Emit, JobContext } from '../events.ts'
 import { CommonFiles, MAX_INLINE_FILE_BYTES } from '../inputs/common-files.ts'
 import { fromRoot, tryStat } from '../inputs/files.ts'
 import { tryRealPath } from '../inputs/links.ts'
@@ -124,7 +124,7 @@ export async function planJob(
   const source = { path: started.module, module, isPlain, isInterpreter: started.code.length > 0 }
   const isPythonScript = hasStandIns(started.library)
   const moved = listMovedFiles(common, context.root)
-  if (!isPythonScript) warnAboutShadowedFile(moved, context)
+  assertNoStandIn(invocation, jobs, isPythonScript, context.root)
   const aliases = isPythonScript ? createAliasFiles(common.files, started.code, moved) : []
   const whole = {
     program,
@@ -163,16 +163,39 @@ export async function planJob(
   return { ...job, destinations, context: { ...context, emit } }
 }
 
-/** Warns if a program, whose tasks report nothing, finds a sent file under the name of another in the working directory. */
-function warnAboutShadowedFile(files: readonly MountedFile[], { root, emit }: JobContext): void {
-  const moved = files.find(({ path, source }) => {
+/**
+ * Refuses a shared file whose name in a task is that of a task's input, or may mean another file and is no argument. A script
+ * reports if it uses such a name in place of a file of the working directory.
+ */
+function assertNoStandIn(
+  invocation: TaskCommandBuilder,
+  jobs: readonly JobDefinition[],
+  isPythonScript: boolean,
+  root: string,
+): void {
+  const { common } = invocation
+  const { args, env } = invocation.commandOf(jobs[0] as JobDefinition)
+  const words = new Set(
+    [...args, ...Object.values(env)].map((word) => basename(word.replace(/^[\w-]+=/, ''))),
+  )
+  const inputs = Map.groupBy(
+    jobs.flatMap(({ input }) => input.path ?? []),
+    (path) => basename(path),
+  )
+  for (const file of common.files) {
+    const { path, source } = file
+    if (path.includes('/')) continue
     const local = resolve(root, path)
-    return tryStat(local)?.isFile() === true && tryRealPath(local) !== tryRealPath(source)
-  })
-  if (moved === undefined) return
-  const { path, source } = moved
-  const text = `a task that opens ${path} gets the file that is sent from ${relative(root, source)}, and not this folder's ${path}, which was not sent`
-  emit(warning('ambiguous-path', escapeTerminalText(text)))
+    const isMoved = source !== local && !path.endsWith('.py') && !words.has(path)
+    const input = inputs.get(path)?.find((one) => resolve(one) !== source)
+    const other = input ?? (isMoved ? common.findNamesake(file) : undefined)
+    if (other === undefined || (isPythonScript && other === local)) continue
+    const remedy = input
+      ? 'Do not share it, and put {} among the arguments, as in -- {}'
+      : 'Rename one of them'
+    const text = `every task that opens ${path} would get the shared file ${relative(root, source)}, and not ${relative(root, other)}. ${remedy}`
+    throw usageError(escapeTerminalText(text))
+  }
 }
 
 /** A file that is mounted at several paths counts once. */

@@ -19,7 +19,9 @@ import { createPathMatcher, LocalListings } from './local-listing.ts'
 import { createPathGuard } from './testable-paths.ts'
 
 /** The home folder of a script or function. */
-const TASK_HOME = '/tmp'
+const TASK_HOME = '/home'
+/** The folders that every task has. */
+const STANDARD_FOLDERS = [TASK_HOME, '/tmp']
 /** The folder of a function's task with the modules that are sent. */
 const CODE_FOLDER = '.askee'
 const CODE = /\.(?:py|pyc|ipynb|wasm)$/
@@ -30,8 +32,7 @@ const MAX_MOVED_FILES = 10_000
 const MAX_CAUSES = 3
 /** A volunteer may report any text as a name. */
 const VARIABLE_NAME = /^[A-Za-z_]\w*$/
-const CREATED =
-  'The task then created it, and cannot change a sent file. If it is an old output, move it away'
+const CREATED = 'The task then created it. If it is an old output, move it away'
 const CAUTION =
   "A volunteer's task reported this path. It may hold secrets, and volunteers can read what is sent"
 const WITHHELD = 'is withheld because it may hold secrets. If volunteers may read it,'
@@ -182,11 +183,13 @@ export class UnsentPaths {
     return `looked for ${quote(path)}, which ${WITHHELD} ${nameModule(packageOf(path))}`
   }
 
-  #explainMissed(reported: string, { input, itemFolders }: TaskFiles): string | undefined {
-    if (reported === TASK_HOME) return undefined
+  #explainMissed(reported: string, { input, own = [], itemFolders }: TaskFiles): string | undefined {
+    if (STANDARD_FOLDERS.includes(reported)) return undefined
     if (reported === this.#root && !this.#isAbsent(reported))
       return `looked for the folder ${this.#quote(reported)} by its absolute path, which a task lacks. Use the relative path`
     const name = toRelative(reported)
+    const unclear = this.#explainBareName(name, own.includes(name) ? undefined : input)
+    if (unclear !== undefined) return unclear
     const candidates = this.#locate(reported)
     const { translated, literal, inHome, above } = candidates
     // A task has its input `scans/a.png` as `a.png`, so it seeks `scans/a.json` as `a.json`.
@@ -209,6 +212,16 @@ export class UnsentPaths {
         ? ['not at that path in a task', `Use the relative path ${this.#common.wording.quote(sentAs)}`]
         : ['was not sent', this.#describeHowToSend(path, name, candidates)]
     return `${start} exists on this computer but ${problem}. ${this.#advise(path, remedy)}`
+  }
+
+  /** Describes a name by which each task means another file, so that sharing one of them is no remedy. */
+  #explainBareName(name: string, pipedInput: TaskFiles['input']): string | undefined {
+    if (this.#isAbsent(join(this.#root, name))) return undefined
+    if (pipedInput && name === basename(pipedInput))
+      return `looked for ${name}, but has that file only as its standard input. Put {} among the arguments, as in -- {}`
+    const { source, namesake } = this.#common.ambiguousNames.get(name) ?? {}
+    if (source === undefined || namesake === undefined || dirname(namesake) === this.#root) return undefined
+    return `looked for ${name}, which may be ${this.#quote(source)} or ${this.#quote(namesake)}. Pass each task the path of its file as an argument`
   }
 
   #describeHowToSend(path: string, name: string, { literal, inHome }: Candidates): string {
@@ -329,7 +342,7 @@ export class UnsentPaths {
   #locateFolder(listed: string): string[] {
     const { translated, literal, inHome, above } = this.#locate(listed)
     // A task may have created a folder that this computer has elsewhere.
-    const mayBeCreated = listed !== TASK_HOME && !this.#folders.has(toTaskName(listed))
+    const mayBeCreated = !STANDARD_FOLDERS.includes(listed) && !this.#folders.has(toTaskName(listed))
     const elsewhere = (mayBeCreated ? [literal, inHome, ...above] : []).flatMap((one) =>
       one === undefined || isWithin(this.#root, one) || this.#common.findPathOf(one) ? [] : one,
     )
@@ -355,7 +368,7 @@ export class UnsentPaths {
   /** Returns the remedy, or a caution if following it might publish a secret or a whole project. */
   #advise(path: string, remedy: string): string {
     // Some file systems ignore case.
-    const holdsTooMuch = [this.#root, homedir(), TASK_HOME].some((one) =>
+    const holdsTooMuch = [this.#root, homedir(), ...STANDARD_FOLDERS].some((one) =>
       isWithin(one.toLowerCase(), path.toLowerCase()),
     )
     return holdsTooMuch || mayBePrivate(this.#show(path)) ? CAUTION : remedy
