@@ -89,9 +89,9 @@ function outlook(work: JobTasksView, waiting: number): string {
 
 /** The sections of a job's screen below its headline and buttons. A job that has ended begins with its results. */
 export function ProgressDetails(
-  props: TaskListProps & { work: JobWithWaits; agreement?: JSX.Element | false },
+  props: TaskListProps & { work: JobWithWaits; agreement?: JSX.Element | false; isFromWindow?: boolean },
 ): JSX.Element | null {
-  const { work, query, onQuery, agreement } = props
+  const { work, query, onQuery, agreement, isFromWindow = false } = props
   const waiting = useWaitingCount(work)
   const campaign = selectRepresentativeCampaign(work)
   if (campaign === undefined) return null
@@ -124,7 +124,7 @@ export function ProgressDetails(
         )}
       </div>
       <TransferList transfers={mergeTransfers(work.campaigns)} />
-      <FailedTasks failures={work.failures} />
+      <FailedTasks failures={work.failures} isFromWindow={isFromWindow} />
       {work.waits && <JobWaits waits={work.waits} />}
       {!beginsWithResults && list}
       <LostWork work={work} />

@@ -54,7 +54,6 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
     work.failures.some(({ cause }) => cause === 'exit') &&
     settings !== null &&
     !namesInputFile(settings.args)
-  const namesOption = work.failures.some(({ advice }) => advice.some((line) => / --[a-z]/.test(line)))
   const replace = (task: JobTaskView, input: File): void =>
     void act.run((agent) => agent.replaceJobInput(id, task.name ?? '', input).finally(reload))
   const remove = async (): Promise<void> => {
@@ -107,7 +106,6 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
       <RecordNote work={work} />
       <ErrorAlert error={act.error} />
       {lacksFileName && <p class="part">{jobHints.noFileName}</p>}
-      {namesOption && <p class="quiet small">{text.needsCommand}</p>}
       {(isInterrupted || !isSent) && job.log !== '' && (
         <div role="alert">
           <ProgramOutput title={text.log} text={omitDetails(job.log)} />
@@ -117,6 +115,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
         work={work}
         query={query}
         onQuery={setQuery}
+        isFromWindow
         agreement={
           isRunning &&
           settings !== null && <AgreementChoice id={id} settings={settings} actions={act} reload={reload} />
