@@ -311,14 +311,14 @@ describe('a run with parameters', () => {
     expect(state()).toEqual(before)
   })
 
-  it('CMP-9 names the result that an edited row leaves behind, until it is deleted', async () => {
+  it('WSM-12 sets aside the result that an edited row leaves behind', async () => {
     const { run, write, at } = await inFolder({ 't.csv': 'id,k\nA,1\nB,2\n' })
     const line = '--params t.csv --output-dir out -- {k}'
     await run(line)
     write('t.csv', 'id,k\nA,1\nA,5\nB,3\n')
-    expect((await run(line)).notes).toMatch(/removed rows: out.B\.out$/m)
-    rmSync(at('out/B.out'))
-    expect((await run(line)).notes).not.toContain('removed rows')
+    expect((await run(line)).notes).toMatch(/moved out.B\.out to .*: this command has no such task/)
+    expect(existsSync(at('out/B.out'))).toBe(false)
+    expect((await run(line)).notes).not.toContain('moved')
   })
 
   it('CMP-9 never overwrites a results.csv that the user created', async () => {

@@ -18,7 +18,7 @@ describe('the table of --params', () => {
     ['Windows-1252', Buffer.from(plain, 'latin1')],
     ['a title and empty rows', 'Samples of May;;\n;;\nid;site;\n\n007;Zürich;\n;;\n1e5;a, b;\n'],
     ["Excel's sep line", 'sep=|\nid|site\n007|Zürich\n1e5|a, b\n'],
-    ['comments', 'id,site\n# first batch\n007,Zürich\n#008,Bern\n1e5,"a, b"\n'],
+    ['comments', 'id,site\n# first batch\n007,Zürich\n#later\n1e5,"a, b"\n'],
     ["R's write.table", '"id" "site"\n"007" "Zürich"\n"1e5" "a, b"\n'],
     ['padded cells', 'id , site\n 007 , Zürich\n1e5, "a, b"\n'],
   ])('CMP-9 is parsed to the same cells when saved with %s', (_, content) => {

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os'
 import { dirname, join, relative, sep } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { expandInputs } from '../src/inputs/patterns.ts'
-import { emit } from './context.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-input-files-'))
 afterAll(() => rmSync(directory, { recursive: true }))
@@ -23,18 +22,15 @@ for (const name of [
 }
 
 const expand = async (...names: string[]): Promise<string[]> =>
-  (
-    await expandInputs(
-      names.map((name) => join(directory, name)),
-      emit,
-    )
-  ).map((path) => relative(directory, path).replaceAll(sep, '/'))
+  (await expandInputs(names.map((name) => join(directory, name)))).map((path) =>
+    relative(directory, path).replaceAll(sep, '/'),
+  )
 
 it.each([
   ['may/*.txt', ['may/01.txt', 'may/02.txt']],
   ['may/{02..01}.txt', ['may/02.txt', 'may/01.txt']],
-  ['x/{y..x}/z.txt', ['x/y/z.txt']],
-  ['may/0{0..2..2}.txt', ['may/02.txt']],
+  ['x/{y..y}/z.txt', ['x/y/z.txt']],
+  ['may/0{2..1..2}.txt', ['may/02.txt']],
   ['run [1]/*.txt', ['run [1]/a.txt']],
   ['x/**/z.txt', ['x/y/z.txt']],
   ...STARRED.map((name): [string, string[]] => [name, [name]]),
@@ -58,47 +54,35 @@ it.each([
 })
 
 it.each([
-  ['may/*.{txt,tsv}', /no file matches [^{,]*may[\\/]\*\.tsv$/],
-  ['may/{01..03}.txt', /no file matches [^{,]*03\.txt$/],
-])('CMP-9 warns if one alternative in the braces of %s matches no file', async (pattern, warning) => {
-  expect(await expand(pattern)).toEqual(['may/01.txt', 'may/02.txt'])
-  expect(emit).toHaveBeenLastCalledWith(
-    expect.objectContaining({ type: 'warning', message: expect.stringMatching(warning) }),
-  )
+  ['may/*.{txt,tsv}', /no file matches [^{,]*may[\\/]\*\.tsv\. /],
+  ['may/{01..03}.txt', /no file matches [^{,]*03\.txt\. /],
+])('WSM-12 refuses %s, because one alternative in its braces matches no file', async (pattern, message) => {
+  await expect(expand(pattern)).rejects.toThrow(message)
 })
 
 it.runIf(process.platform === 'linux').each(['x/*/z.txt', 'x/**/z.txt'])(
-  'CMP-9 warns if the pattern %s reaches a folder whose name is not valid UTF-8',
+  'WSM-12 refuses the pattern %s if it reaches a folder whose name is not valid UTF-8',
   async (pattern) => {
     mkdirSync(Buffer.concat([Buffer.from(join(directory, 'x/caf')), Buffer.of(0xe9)]), { recursive: true })
-    emit.mockClear()
-    expect(await expand(pattern)).toEqual(['x/y/z.txt'])
-    expect(emit).toHaveBeenCalledWith(
-      expect.objectContaining({ type: 'warning', message: expect.stringMatching(/x\/caf.*not in UTF-8/) }),
-    )
+    await expect(expand(pattern)).rejects.toThrow(/x\/caf.*not in UTF-8/)
   },
 )
 
 it.skipIf(process.platform === 'win32')(
-  'CMP-9 skips an unreadable folder with a warning when it expands a pattern',
+  'WSM-12 refuses a pattern that reaches an unreadable folder, other than lost+found',
   async () => {
-    const locked = join(directory, 'may/lost+found')
-    mkdirSync(locked, 0)
+    const locked = ['may/lost+found', 'run [1]/secret'].map((name) => join(directory, name))
+    for (const folder of locked) mkdirSync(folder, 0)
     chmodSync(directory, 0o755)
     // Root can read every folder.
     const user = process.geteuid?.() ?? 0
     process.seteuid?.(user || 65534)
     try {
       expect(await expand('may/**/*.txt')).toEqual(['may/01.txt', 'may/02.txt'])
+      await expect(expand('run [1]/**/*.txt')).rejects.toThrow(/secret may hold inputs, but cannot be read/)
     } finally {
       process.seteuid?.(user)
-      chmodSync(locked, 0o700)
+      for (const folder of locked) chmodSync(folder, 0o700)
     }
-    expect(emit).toHaveBeenLastCalledWith(
-      expect.objectContaining({
-        type: 'warning',
-        message: expect.stringMatching(/skipped the folder .*lost\+found/),
-      }),
-    )
   },
 )

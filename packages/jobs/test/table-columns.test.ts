@@ -5,6 +5,7 @@ import * as fc from 'fast-check'
 import { afterAll, expect, it } from 'vitest'
 import type { Emit } from '../src/events.ts'
 import { parseSweep } from '../src/parameters/sweep.ts'
+import { parseTable } from '../src/parameters/table.ts'
 import { fillTemplate, parseTemplate } from '../src/parameters/template.ts'
 import { generateJobs, type JobOptions } from '../src/planning/combinations.ts'
 
@@ -63,7 +64,6 @@ it.each([
   ['how,n\nmin,1\nmax,3\nmean,2\n', '{how}', 'min max mean', /line 4: the row looks like a total/],
   ['id,dose\nA,(none)\nB,5\n', '{1}', 'A B', /line 2: the row looks like the units/],
   ['id,n\nA,1\nRio de Janeiro,\n', '{id}', 'A Rio de Janeiro', /line 3: the row looks like a note/],
-  ['id,2019\nA,1\nB,2\n', '{1}', 'A B', /starts with the value 2019.*does not run/],
   ['id,n\nA,1\n---,---\n', '{#}', '1 2', /line 3: the row looks like a separator/],
   ['id,rna\nA,messenger\nB,total\n', '{rna}', 'messenger total', /^$/],
 ])('CMP-11 at most warns about the unused columns of %j with %s', async (table, word, expected, warning) => {
@@ -76,6 +76,11 @@ it.each([
   ['a,b\n1,2\n', '{b}', { sweep: parseSweep('b=1,2') }, '{b} is ambiguous'],
   ['a,b\n1,2\n\n3\n', '{b}', {}, 'line 4: the row has no cell for column b'],
   ['a,1\nb,2\n', '{2}', {}, '--no-header'],
+  ['a,1\nb,2\n', '{1}', {}, '--no-header'],
+  ['id,n\nA,1\n#2,2\n', '{n}', {}, 'line 3: the row starts with #'],
+  ['id,n\nA,1\n# B,2\n', '{n}', {}, 'line 3: the row starts with #'],
+  ['id\nA\n# a comment\n#2\n', '{id}', {}, 'line 4: the row starts with #'],
+  ['a,b;c\nd,e;f\n', '{1}', { header: false }, 'its separator could be , or ;'],
   ['id,n\nA,1\nB,2\nTotal,3\n', '{id}', {}, 'line 4: the row looks like a total'],
   ['id,n\nA,1\nB,2\n,3\n', '{id}{n}', {}, 'line 4: the row looks like a total'],
   ['id;n\nA;1\nB;2\nMean;1,5\n', '{id}{n}', {}, 'line 4: the row looks like a total'],
@@ -95,4 +100,15 @@ it.each([
   Buffer.from('\ufeffä\t\t3\nb\t\t1\nä\t\t3\n', 'utf16le'),
 ])('CMP-9 makes a task of every row of a table without a header, variant %#', async (table) => {
   expect((await plan(table, '{1}-{3}', { header: false })).tasks).toEqual(['ä-3', 'b-1', 'ä-3'])
+})
+
+it.each([
+  ['t.tsv', '64,32,16\trelu\n8,4,2\ttanh\n', ['64,32,16', '8,4,2']],
+  ['t.TSV', '64,32,16\n8,4,2\n', ['64,32,16', '8,4,2']],
+  ['t.txt', '1,5\tS1\n2,5\tS2\n', ['1,5', '2,5']],
+  ['t.csv', '1,5;S1\n2,5;S2\n', ['1,5', '2,5']],
+  ['t.csv', 'sep=,\na,b;c\nd,e;f\n', ['a', 'd']],
+])('WSM-12 splits %s without a header at its separator: %j', (name, table, cells) => {
+  const { rows } = parseTable(Buffer.from(table), name, [], () => {}, { header: false })
+  expect(rows.map((row) => row.cells[0])).toEqual(cells)
 })

@@ -71,7 +71,7 @@ it.each([
   ['a spreadsheet', "n;status;exit_code;cpu_seconds;output;error;note\r\n'-O2;ok;0;;a.out;;x\r\n", ['-O2']],
   ['a function', "item,status,value,output,error\n'-x,ok,1,0.out,\n", ['-x']],
   ['a record', "\ufefftask,status,exit_code,output_start,verified_by\n'=a,ok,0,,\n", ['=a']],
-  ['an editor', 'n,status,exit_code,cpu_seconds,output,error\n#a,ok,0,,,\nb,ok,0,,,\n', ['b']],
+  ['an editor', 'n,status,exit_code,cpu_seconds,output,error\n# the best\nb,ok,0,,,\n', ['b']],
   ['a user', "n,status\n'-O2,ok\n'tis,ok\n", ["'-O2", "'tis"]],
 ])('CMP-9 reads the values that were meant from a table of %s', (_, content, values) => {
   expect(read(content, 1).slice(1).flat()).toEqual(values)

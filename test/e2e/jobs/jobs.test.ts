@@ -322,3 +322,16 @@ it('STO-3 askee results still prints its JSON if a result was changed, and leave
   expect(stderr).toContain('w=a.out was changed')
   expect([code, read('changed/w=a.out')]).toEqual([0, 'mine'])
 })
+
+it("WSM-12 a folder and its job have only the last sweep's results, and get the others back without computing", async () => {
+  const listed = async () => ({
+    files: readdirSync(at('shortened')).filter((name) => name.endsWith('.out')),
+    tasks: (await jobOf('shortened'))?.tasks,
+  })
+  await run('shortened', 'one,two,three')
+  expect((await run('shortened', 'one,four')).stderr).toMatch(/moved .* and 1 more to .*\.askee-replaced-/)
+  expect(await listed()).toEqual({ files: ['w=four.out', 'w=one.out'], tasks: 2 })
+  await run('shortened', 'one,two,four')
+  expect(await listed()).toEqual({ files: ['w=four.out', 'w=one.out', 'w=two.out'], tasks: 3 })
+  expect((await jobOf('shortened'))?.campaigns).toHaveLength(2)
+})

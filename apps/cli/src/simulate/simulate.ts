@@ -143,7 +143,7 @@ export async function prepareJobs(
     for (const file of modules.files) {
       const { emit } = createTerminalContext()
       const { module } = await readAndPrepareModule(file, { memoryBytes: limits.memoryBytes, stack }, emit)
-      const inputs = await Array.fromAsync(await expandInputs(modules.inputs, emit), (path) =>
+      const inputs = await Array.fromAsync(await expandInputs(modules.inputs), (path) =>
         readFileArgument(path),
       )
       const reference = references.of(module, limits)

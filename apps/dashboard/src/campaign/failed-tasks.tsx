@@ -5,7 +5,10 @@ import { duration, messages } from '../i18n/index.ts'
 import { taskName } from './task-list.tsx'
 
 /** Lists the failed tasks grouped by cause, each group with its error output and a remedy. */
-export function FailedTasks(props: { failures: readonly FailureGroupView[]; isFromWindow: boolean }): JSX.Element | null {
+export function FailedTasks(props: {
+  failures: readonly FailureGroupView[]
+  isFromWindow: boolean
+}): JSX.Element | null {
   const { failures, isFromWindow } = props
   const namesOption = failures.some(({ advice }) => advice.some((line) => / --[a-z]/.test(line)))
   if (failures.length === 0) return null

@@ -98,7 +98,7 @@ export class CommonFiles {
     const folders: string[] = []
     const listed = init.isFunction
       ? init.names
-      : await expandInputs(init.names, context.emit, (folder) => folders.push(folder), context.root)
+      : await expandInputs(init.names, (folder) => folders.push(folder), context.root)
     // A result that is named outright is wanted, such as a model whose training continues.
     const named = new Set(init.names.map((name) => fromRoot(context.root, name)))
     const files = listed.filter((path) => named.has(path) || !init.isOwnOutput?.(path))

@@ -52,7 +52,7 @@ export async function findInputs(
   const listed =
     each === undefined
       ? (inputDir ?? []).flatMap((directory) => listInputFiles(directory, onFolder, emit))
-      : await expandInputs(each, emit, onFolder, root)
+      : await expandInputs(each, onFolder, root)
   const found = copies?.withoutCopies(listed, folders) ?? listed
   const named = new Set(
     (found.length > 0 ? found : folders).map((path) => (path === STANDARD_INPUT ? path : resolve(path))),

@@ -1,9 +1,8 @@
 import { globSync, readdirSync, statSync } from 'node:fs'
-import { join, parse, sep } from 'node:path'
+import { basename, join, parse, sep } from 'node:path'
 import { fileErrorReason } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { createUnreadableFileError, usageError } from '../errors.ts'
-import { type Emit, warning } from '../events.ts'
 import { fromRoot, tryStat } from './files.ts'
 
 const WILDCARD = /[*?[]|[@!+]\(/
@@ -20,7 +19,6 @@ const SEPARATORS = sep === '/' ? '/' : /[/\\]/
  */
 export async function expandInputs(
   names: readonly string[],
-  emit: Emit,
   onFolder: (path: string) => void = refuseFolder,
   root = '.',
 ): Promise<string[]> {
@@ -28,7 +26,7 @@ export async function expandInputs(
   for (const name of names) {
     const literal = fromRoot(root, name)
     for (const path of tryStat(literal) === undefined && name !== '/dev/stdin'
-      ? expandPattern(name, root, emit)
+      ? expandPattern(name, root)
       : [literal]) {
       // A broken link stays in the list: reading it reports that its data is missing.
       if (tryStat(path)?.isDirectory() === true) onFolder(path)
@@ -42,8 +40,8 @@ function refuseFolder(path: string): never {
   throw createUnreadableFileError(path, { code: 'EISDIR' })
 }
 
-/** Returns a pattern's matches, and throws if there are none. Warns if one alternative, such as `b` in `{a,b}`, has no match. */
-function expandPattern(pattern: string, root: string, emit: Emit): string[] {
+/** Returns a pattern's matches, and throws if it has none, or if one alternative, such as `b` in `{a,b}`, has none. */
+function expandPattern(pattern: string, root: string): string[] {
   if (!WILDCARD.test(pattern) && !BRACES.test(pattern)) {
     try {
       statSync(fromRoot(root, pattern))
@@ -52,18 +50,14 @@ function expandPattern(pattern: string, root: string, emit: Emit): string[] {
     }
   }
   const alternatives = [...new Set(expandBraces(pattern))]
-  const matches = alternatives.map((one) => matchesOf(one, root, emit))
+  const matches = alternatives.map((one) => matchesOf(one, root))
   const unmatched = alternatives.filter((_, i) => matches[i]?.length === 0)
   if (unmatched.length === alternatives.length)
     throw usageError(`no file matches ${escapeTerminalText(pattern)}`)
   if (unmatched.length > 0) {
     const names = unmatched.slice(0, 10).map(escapeTerminalText).join(', ')
-    emit(
-      warning(
-        'unmatched-pattern',
-        `no file matches ${names}${unmatched.length > 10 ? ` and ${unmatched.length - 10} more` : ''}`,
-      ),
-    )
+    const more = unmatched.length > 10 ? ` and ${unmatched.length - 10} more` : ''
+    throw usageError(`no file matches ${names}${more}. Correct the pattern, or leave that alternative out`)
   }
   return matches.flat()
 }
@@ -90,31 +84,24 @@ function range(ends: string, step: number): string[] {
 }
 
 /** Expands a glob one path segment at a time. Given the whole pattern, `fs.glob` silently skips linked and unreadable folders. */
-function matchesOf(pattern: string, base: string, emit: Emit): string[] {
+function matchesOf(pattern: string, base: string): string[] {
   if (!WILDCARD.test(pattern)) return [fromRoot(base, pattern)].filter(tryStat)
   const { root } = parse(pattern)
   let paths = [root || base]
   for (const segment of pattern.slice(root.length).split(SEPARATORS))
-    paths = paths
-      .filter((path) => isSearchable(path, emit))
-      .flatMap((folder) => childrenOf(folder, segment, emit))
+    paths = paths.filter((path) => isSearchable(path)).flatMap((folder) => childrenOf(folder, segment))
   return [...new Set(paths)].sort()
 }
 
-function isSearchable(path: string, emit: Emit): boolean {
+function isSearchable(path: string): boolean {
   const found = tryStat(path)
   // Node replaces the bytes of other encodings, and then finds nothing under that name.
   if (found === undefined && path.includes('\u{fffd}'))
-    emit(
-      warning(
-        'skipped-path',
-        `skipped ${escapeTerminalText(path)}: its name is not in UTF-8. Rename it if it holds inputs`,
-      ),
-    )
+    throw createUnreadableFileError(path, { code: 'ENOENT' })
   return found?.isDirectory() === true
 }
 
-function childrenOf(folder: string, segment: string, emit: Emit): string[] {
+function childrenOf(folder: string, segment: string): string[] {
   const literal = join(folder, segment)
   // A folder called `run [1]` is meant literally.
   if (tryStat(literal) !== undefined) return [literal]
@@ -122,10 +109,11 @@ function childrenOf(folder: string, segment: string, emit: Emit): string[] {
   try {
     entries = readdirSync(folder)
   } catch (error) {
-    emit(
-      warning('skipped-path', `skipped the folder ${escapeTerminalText(folder)}: ${fileErrorReason(error)}`),
+    // Only root can read this folder, which every disk has.
+    if (basename(folder) === 'lost+found') return []
+    throw usageError(
+      `the folder ${escapeTerminalText(folder)} may hold inputs, but cannot be read: ${fileErrorReason(error)}`,
     )
-    return []
   }
   if (!WILDCARD.test(segment)) return entries.includes(segment) ? [literal] : []
   return globSync(segment, { cwd: folder }).map((name) => join(folder, name))

@@ -76,7 +76,12 @@ export function parseTable(
   if (generated !== undefined) return { ...generated, delimiter: ',', origin: 'generated' }
   const text = decoded.replace(DELIMITER_LINE, '')
   const names = new Set(wanted.map(normalizeColumnName))
-  const delimiter = DELIMITER_LINE.exec(decoded)?.[1] ?? detectDelimiter(text, names)
+  const isTabbed = /\.(?:tsv|tab)$/i.test(name) && (!hasHeader || text.includes('\t'))
+  const delimiter =
+    DELIMITER_LINE.exec(decoded)?.[1] ??
+    (isTabbed ? '\t' : undefined) ??
+    (hasHeader ? undefined : findSharedDelimiter(text, refuse)) ??
+    detectDelimiter(text, names)
   let records: TableRecord[]
   try {
     records = parseRecords(text, delimiter)
@@ -101,7 +106,7 @@ export function parseTable(
     )
   const isHeader = ({ cells }: TableRecord): boolean => header.cells.every((cell, i) => cell === cells[i])
   const listed = body.filter((row) => !isHeader(row))
-  const rows = isLiteral ? listed : withoutComments(listed, name, emit)
+  const rows = isLiteral ? listed : withoutComments(listed, header, refuse)
   if (rows.length === 0) throw refuse('the header has no rows below it', header.line)
   const isNamed = hasRowNames(header, rows, delimiter)
   if (isNamed) {
@@ -165,15 +170,29 @@ function assertQuotesClosed({ raw, line, cells }: TableRecord, delimiter: string
   )
 }
 
-/** Leaves out the rows that start with `#`, unless all are values such as `#1` or `#ff0000`. */
-function withoutComments(rows: readonly TableRecord[], name: string, emit: Emit): readonly TableRecord[] {
-  const comments = rows.filter(({ raw }) => COMMENT.test(raw))
-  if (comments.length === 0 || rows.every(({ cells }) => /^#(?:\d+|[\da-f]{6})$/i.test(cells[0] ?? '')))
-    return rows
-  const more = comments.length > 1 ? ` and ${comments.length - 1} more` : ''
-  const text = `skipped line ${comments[0]?.line}${more}, because # starts a comment. --literal runs such rows`
-  emit(warning('skipped-rows', `${escapeTerminalText(name)}: ${text}`))
+/** Leaves out the comments, and refuses one that could be a row. If all rows are values such as `#1` or `#ff0000`, none is a comment. */
+function withoutComments(
+  rows: readonly TableRecord[],
+  header: TableRecord,
+  refuse: Refuse,
+): readonly TableRecord[] {
+  if (rows.every(({ cells }) => /^#(?:\d+|[\da-f]{6})$/i.test(cells[0] ?? ''))) return rows
+  const width = countFilled(header)
+  // In a single column, only the space after the sign sets a comment apart.
+  const couldBeRow = (row: TableRecord): boolean =>
+    (width > 1 && countFilled(row) >= width) ||
+    (/^ *#[^#\s,;|]/.test(row.raw) && (width === 1 || countFilled(row) > 1))
+  const doubtful = rows.find((row) => COMMENT.test(row.raw) && couldBeRow(row))
+  if (doubtful !== undefined)
+    throw refuse(
+      'the row starts with #, so it may be a comment. Delete it, or add --literal to run it',
+      doubtful.line,
+    )
   return rows.filter(({ raw }) => !COMMENT.test(raw))
+}
+
+function countFilled({ cells }: ParameterTableRow): number {
+  return cells.filter((cell) => cell !== '').length
 }
 
 function isQuoted({ raw }: TableRecord): boolean {
@@ -228,6 +247,29 @@ function parseRecords(text: string, delimiter: string, limit?: number): TableRec
   return rows
 }
 
+/** Without a header, only a delimiter that every row has can be told from the cells' text. @throws if several could be meant */
+function findSharedDelimiter(text: string, refuse: Refuse): string | undefined {
+  const rowsOf = (delimiter: string): TableRecord[] =>
+    parseRecords(text, delimiter, SAMPLE_RECORDS).filter(({ raw }) => !COMMENT.test(raw))
+  const shared = DELIMITERS.filter((delimiter) => {
+    const widths = new Set(rowsOf(delimiter).map(({ cells }) => cells.length))
+    return widths.size === 1 && !widths.has(1)
+  })
+  if (shared.includes('\t')) return '\t'
+  if (shared.length < 2) return shared.find((delimiter) => delimiter !== ',')
+  const [first, second = ''] = shared
+  const cells = rowsOf(second).flatMap((row) => row.cells)
+  if (
+    shared.length === 2 &&
+    first === ',' &&
+    cells.every((cell) => !cell.includes(',') || DECIMAL_COMMA.test(cell))
+  )
+    return second
+  throw refuse(
+    `its separator could be ${shared.join(' or ')}. Name it in a first line, such as sep=${second}`,
+  )
+}
+
 /** Picks the delimiter that yields the most names from `wanted`, and then the most rows of equal width. */
 function detectDelimiter(text: string, wanted: ReadonlySet<string>): string {
   if (SPACED_TABLE.test(text)) return ' '
@@ -256,14 +298,13 @@ function detectDelimiter(text: string, wanted: ReadonlySet<string>): string {
  * if it fills at most half as many cells as the fullest of these rows.
  */
 function headerIndex(records: readonly TableRecord[], wanted: ReadonlySet<string>): number {
-  const filled = ({ cells }: ParameterTableRow): number => cells.filter((cell) => cell !== '').length
   const maxMatches = Math.max(0, ...records.map((row) => matches(row, wanted)))
   const best = records.filter((row) => matches(row, wanted) === maxMatches)
   // A header may start with `#` too, unless another row has the same names.
   const plain = best.filter(({ raw }) => !COMMENT.test(raw))
   const candidates = maxMatches > 0 && plain.length > 0 ? plain : best
-  const widest = Math.max(0, ...candidates.map(filled))
-  return Math.max(0, records.indexOf(candidates.find((row) => filled(row) * 2 > widest) as TableRecord))
+  const widest = Math.max(0, ...candidates.map(countFilled))
+  return Math.max(0, records.indexOf(candidates.find((row) => countFilled(row) * 2 > widest) as TableRecord))
 }
 
 function matches({ cells }: ParameterTableRow, wanted: ReadonlySet<string>): number {

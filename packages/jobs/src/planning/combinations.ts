@@ -109,7 +109,7 @@ export async function generateJobs(
     !wanted.some(isColumn) &&
     !columns.some(isNumberedColumn)
   )
-    checkHeader(params, columns, used, context)
+    checkHeader(params, columns, options.literal === true, context)
   const total = sweeps.reduce((n, { values }) => n * values.length, inputs.length * (table?.rows.length ?? 1))
   if (parameters.length > 0 && total > MAX_JOBS)
     throw usageError(`that would be ${total} tasks; one run with parameters has at most ${MAX_JOBS}`)
@@ -285,23 +285,21 @@ function usedColumn(
   return cells
 }
 
-/** Refuses a table whose first row looks like data, because that row would be taken as the header. An unused column only warns. */
+/** Refuses a table whose first row looks like data, because that row would be taken as the header. */
 function checkHeader(
   params: string,
   columns: readonly string[],
-  used: ReadonlySet<unknown>,
+  isLiteral: boolean,
   { root, emit }: JobContext,
 ): void {
   const isFile = (cell: string): boolean =>
     [root, dirname(params)].some((folder) => tryStat(findReferencedFile(cell, folder) ?? '')?.isFile())
   const isValue = (cell: string): boolean => !Number.isNaN(Number(cell)) || isFile(cell)
-  const refused = columns.find((cell, i) => used.has(i) && isValue(cell))
-  const value = refused ?? columns.find(isValue)
-  if (value !== undefined) {
-    const problem = `${escapeTerminalText(params)} starts with the value ${escapeTerminalText(value)}: add a first line with the names of the columns, or use --no-header`
-    if (refused !== undefined) throw usageError(problem)
-    emit(warning('table-header', `${problem}. Its first line does not run as a task`))
-  }
+  const value = isLiteral ? undefined : columns.find(isValue)
+  if (value !== undefined)
+    throw usageError(
+      `${escapeTerminalText(params)} starts with the value ${escapeTerminalText(value)}: add a first line with the names of the columns, or use --no-header. If that line has the names, add --literal`,
+    )
   emit(
     note(
       'table-header',

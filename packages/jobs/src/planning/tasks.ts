@@ -1,6 +1,6 @@
-import { existsSync, mkdirSync, realpathSync, utimesSync } from 'node:fs'
-import { dirname, join, relative, resolve } from 'node:path'
-import { digestOf, renameWithRetrySync, systemClock, systemRandom, toHex } from '@askee/core'
+import { existsSync, realpathSync, utimesSync } from 'node:fs'
+import { join, relative, resolve } from 'node:path'
+import { digestOf, systemClock } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import {
   type CampaignInput,
@@ -22,11 +22,11 @@ import {
   assignResultNames,
   commonParentFolder,
   probeNameRules,
-  type ResultName,
   type ResultNamingInput,
 } from '../results/names.ts'
 import { existingResultPaths, findConflictingUserPath, removeOutput } from '../results/outputs.ts'
 import type { RunRecord, RunRecordEntry } from '../results/record.ts'
+import { setAside } from '../results/set-aside.ts'
 import type { JobDefinition } from './combinations.ts'
 import { createInputEncoder, identifyValues, type TaskCommandBuilder } from './invocation.ts'
 import { createLargeInputFinder, type LargeInput } from './large-input.ts'
@@ -149,7 +149,6 @@ export async function buildPlannedTasks(
   }
   if (renamed.length > 10)
     emit(note('renamed-result', `… and ${renamed.length - 10} more results with another name`))
-  if (plan.options.params !== undefined) warnAboutStaleResults(names, record, outputDir, emit)
   return tasks.map((task, i) => ({
     ...task,
     hasNarrowIntegers,
@@ -158,29 +157,6 @@ export async function buildPlannedTasks(
     insteadOf: names[i]?.insteadOf,
     source: relative(directory, unnamed[i]?.path ?? ''),
   }))
-}
-
-/** Warns about the results of edited or removed rows, which `*.out` would mix with the current ones. */
-function warnAboutStaleResults(
-  names: readonly ResultName[],
-  record: RunRecord,
-  outputDir: string,
-  emit: Emit,
-): void {
-  const current = new Set(names.map(({ name }) => name))
-  const stale = [...record.entries.keys()]
-    .filter((name) => !current.has(name))
-    .map((name) => join(outputDir, `${name}.out`))
-    .filter((path) => existsSync(path))
-  if (stale.length === 0) return
-  const listed = escapeTerminalText(stale.slice(0, 5).join(', '))
-  const others = stale.length > 5 ? ` and ${stale.length - 5} more` : ''
-  emit(
-    warning(
-      'stale-result',
-      `kept earlier results that belong to no task of this run, such as those of edited or removed rows: ${listed}${others}`,
-    ),
-  )
 }
 
 /** Returns the path that a result is named after: the input's path, if any, followed by the parameter values. */
@@ -313,26 +289,6 @@ export function assertNoConflictingUserPath(outputDir: string, name: string): vo
 function foreignError(path: string): Error {
   return usageError(
     `${escapeTerminalText(path)} already exists, and askee run did not write it: move it, or name another --output-dir. Nothing was sent or changed.`,
-  )
-}
-
-/** Moves result files to a backup folder. */
-function setAside(paths: readonly string[], outputDir: string, emit: Emit, reason: string): void {
-  const [first] = paths
-  if (first === undefined) return
-  // Not `mkdtemp`, whose folders are private whatever the umask.
-  const folder = join(outputDir, `.askee-replaced-${toHex(systemRandom.bytes(6))}`)
-  for (const path of paths) {
-    const target = join(folder, relative(outputDir, path))
-    mkdirSync(dirname(target), { recursive: true })
-    renameWithRetrySync(path, target)
-  }
-  const others = paths.length > 1 ? ` and ${paths.length - 1} more` : ''
-  emit(
-    warning(
-      'moved-result',
-      `moved ${escapeTerminalText(first)}${others} to ${escapeTerminalText(folder)}: ${reason}`,
-    ),
   )
 }
 

@@ -175,9 +175,16 @@ function formatValue(encoded: Uint8Array): { json: string; cell: string; isParti
   const formatted = formatPythonValue(decoded.value)
   return {
     json: formatted.text,
-    cell: typeof decoded.value === 'string' ? decoded.value : formatted.text,
+    cell: formatCell(decoded.value) ?? formatted.text,
     isPartial: decoded.isPartial || formatted.isPartial,
   }
+}
+
+/** JSON has no such numbers, so its text quotes them. These spellings are numbers to Python, pandas and R. */
+function formatCell(value: unknown): string | undefined {
+  if (typeof value === 'string') return value
+  if (typeof value !== 'number' || Number.isFinite(value)) return undefined
+  return String(value).replace('Infinity', 'inf')
 }
 
 export function failedCall(summary: string, details = `${summary}\n`, files: ProgramFile[] = []): CallResult {

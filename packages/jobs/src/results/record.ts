@@ -35,6 +35,8 @@ const entrySchema = z.object({
   runtime: z.number().optional(),
   /** Whether the task reports what it did. */
   isObserved: z.boolean().optional(),
+  /** Set while the last command has lacked the task, so that its result was set aside. */
+  isRemoved: z.literal(true).optional(),
   /** The ID of the task's campaign; empty until the task is submitted. */
   campaign: z.string(),
   /** The key with which the task is being submitted. Set only while it is unknown whether the agent has created the campaign. */

@@ -17,7 +17,7 @@ import type { JobHost } from '../host.ts'
 import { tryRealPath } from '../inputs/links.ts'
 import type { RunOptions } from '../options.ts'
 import type { RejectionChange } from '../results/collector.ts'
-import type { RunRecord } from '../results/record.ts'
+import type { RunRecord, RunRecordEntry } from '../results/record.ts'
 
 const HEAD_START_MS = 3000
 
@@ -171,6 +171,18 @@ export class FolderJob {
         continue
       // Without the label, a later fetch says that the paths were not checked.
       await this.#client.annotateCampaign(id, { job: { isReportChecked: true } }).catch(() => undefined)
+    }
+  }
+
+  /** Takes removed tasks out of the job, and puts returned ones back, so that every entrance has the command's tasks. */
+  async updateTaskNames(changed: readonly (readonly [string, RunRecordEntry])[]): Promise<void> {
+    const byCampaign = Map.groupBy(changed, ([, { campaign }]) => campaign)
+    for (const { id } of this.#earlier.filter((one) => byCampaign.has(one.id))) {
+      const { names: taskNames } = await this.#client.taskNames(id)
+      if (taskNames === undefined) continue
+      for (const [name, { index, isRemoved }] of byCampaign.get(id) ?? [])
+        taskNames[index] = isRemoved ? null : name
+      await this.#client.annotateCampaign(id, { taskNames })
     }
   }
 

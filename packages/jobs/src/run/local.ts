@@ -44,6 +44,7 @@ import { RunRecord, type RunRecordEntry } from '../results/record.ts'
 import { rejectOutcome } from '../results/rejection.ts'
 import { observe } from '../results/reports.ts'
 import { describeTask } from '../results/rows.ts'
+import { findRemovedTasks, setAsideRemovedTasks } from '../results/set-aside.ts'
 import { type ResultsTableRow, writeResultsTable } from '../results/table.ts'
 import { findDifferingFile, isResultLost } from '../results/verify.ts'
 import { reportBacktrace } from './backtrace.ts'
@@ -96,6 +97,12 @@ export async function runLocally(
       ? []
       : await buildPlannedTasks(jobs, invocation, plan, record, outputDir, emit)
   const names = tasks.length > 0 ? tasks.map(({ name }) => name) : nameWithoutFolder(jobs)
+  if (outputDir !== undefined && all === true) {
+    const changed = findRemovedTasks(new Set(names), invocation.parameters.length > 0, { record, outputDir })
+    // A trial leaves the volunteers' results alone.
+    const local = changed.filter(([, { campaign, idempotencyKey }]) => !campaign && !idempotencyKey)
+    setAsideRemovedTasks(local, { record, outputDir }, emit)
+  }
   const first = wanted === undefined ? 0 : findTask(tasks, wanted)
   const chosen = all === true ? jobs : jobs.slice(first, first + 1)
   const encode = await createInputEncoder(plan.task.kind, invocation)

@@ -39,6 +39,7 @@ import { RunRecord, type RunRecordEntry } from '../results/record.ts'
 import { rejectionOf } from '../results/rejection.ts'
 import { observe, observeStored } from '../results/reports.ts'
 import { describeTask, toTaskRows } from '../results/rows.ts'
+import { findRemovedTasks, setAsideRemovedTasks } from '../results/set-aside.ts'
 import { isResultsTable, writeResultsTable } from '../results/table.ts'
 import { detectFileChange, detectResultChange, warnAboutChanges } from '../results/verify.ts'
 import { adoptCampaigns, type Batch, findPendingBatches, splitIntoBatches } from './batches.ts'
@@ -236,6 +237,14 @@ class MeshRun {
     let listed = await this.withdrawDoubted()
     adoptCampaigns(this.#record, listed)
     await this.#job.open(listed)
+    if (outputDir !== undefined) {
+      const present = new Set(this.#tasks.map(({ name }) => name))
+      const hasParameters = this.#tasks.some(({ job }) => job.cells.length > 0)
+      const folder = { record: this.#record, outputDir }
+      const changed = findRemovedTasks(present, hasParameters, folder)
+      await this.#job.updateTaskNames(changed)
+      setAsideRemovedTasks(changed, folder, this.#emit)
+    }
     const { running } = this.#job
     await lowerRunningCampaigns(this.#client, this.#plan, this.#record, this.#tasks, running, this.#emit)
     if (await this.#cancelObsolete()) listed = await this.withdrawDoubted()

@@ -94,6 +94,12 @@ it.each([
   expect(formatPythonValue(value)).toEqual({ text, isPartial })
 })
 
+it('WSM-12 writes the numbers that JSON lacks as numbers in the table', async () => {
+  const { fetch, read } = createFolder([taskOutput(['["float","NaN"]', '["float","-Infinity"]'])])
+  await fetch('0')
+  expect(read('results.csv')).toContain('0,ok,NaN,0.out,\n1,ok,-inf,1.out,\n')
+})
+
 it("CMP-24 writes each item's value, files and row, and fails only the item with a malformed value", async () => {
   const { fetch, read } = createFolder([
     taskOutput(['"=1+1"', undefined, '["bytes",9]', '["sparse"]'], { '.askee-calls/0/plot.txt': 'plot' }),

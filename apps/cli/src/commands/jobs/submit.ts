@@ -128,7 +128,7 @@ function scopeKey(
 }
 
 async function readNamedInputs(names: readonly string[], emit: Emit): Promise<TaskInput[]> {
-  const paths = await expandInputs(names, emit)
+  const paths = await expandInputs(names)
   if (paths.length > MAX_CAMPAIGN_TASKS) {
     throw usageError(
       `there are ${paths.length} inputs, but askee submit sends at most ${MAX_CAMPAIGN_TASKS} tasks. askee run takes any number.`,
