@@ -39,7 +39,6 @@ import { type Campaign, createCampaign, untilFinished } from './campaigns/campai
 import { toCampaignEvent } from './campaigns/campaign-events.ts'
 import { registerCampaignStatusHandler } from './campaigns/campaign-status.ts'
 import { CampaignRegistry } from './campaigns/campaigns.ts'
-import { withRejections } from './campaigns/catalog.ts'
 import { copyCampaign } from './campaigns/copy.ts'
 import { deleteCampaigns, listOwnBlocks } from './campaigns/deletion.ts'
 import { prepareCampaign } from './campaigns/draft.ts'
@@ -49,8 +48,9 @@ import {
   buildAccusation,
   buildCampaignOverview,
   buildCampaignReport,
-  buildTaskOverview,
   type CampaignReportInput,
+  readSmallOutput,
+  readTaskOverview,
 } from './campaigns/report.ts'
 import { restoreCampaign } from './campaigns/restore.ts'
 import { storeCampaign } from './campaigns/store.ts'
@@ -268,27 +268,18 @@ class JournalingRequester implements Requester {
   report(id: CampaignId): CampaignReport {
     const { journal } = this.#started()
     const overview = buildCampaignOverview(journal, this.#read(id), this.#components.clock.now())
-    return buildCampaignReport(overview, (digest) => {
-      if (!journal.hasFile(overview.id, digest)) return journal.blob(overview.id, digest)
-      throw new AskeeError('compute/large-results', 'results above 64 KiB are read one by one, with output()')
-    })
+    return buildCampaignReport(overview, (digest) => readSmallOutput(journal, overview.id, digest))
   }
 
   async overview(id: CampaignId): Promise<CampaignOverview> {
     const { journal, queue } = this.#started()
     const campaign = await this.#runCooperatively(this.#campaigns.read(id, journal))
     const overview = buildCampaignOverview(journal, campaign, this.#components.clock.now())
-    const rejections = journal.catalog.rejections(overview.id)
-    const tasks = overview.tasks.map((task) => withRejections(task, rejections))
-    return { ...overview, tasks, ...queue.describe(overview.id) }
+    return { ...overview, ...queue.describe(overview.id) }
   }
 
   task(id: CampaignId, index: number): TaskOverview {
-    const campaign = this.#read(id)
-    const task = campaign.state.tasks[index]
-    if (task === undefined) throw new AskeeError('compute/unknown-task', `the job has no task ${index}`)
-    const rejections = this.#started().journal.catalog.rejections(this.find(id), index)
-    return withRejections(buildTaskOverview(campaign, task, index), rejections)
+    return readTaskOverview(this.#started().journal, this.#read(id), index)
   }
 
   async output(id: CampaignId, digest: Digest, range?: ByteRange): Promise<Uint8Array | undefined> {

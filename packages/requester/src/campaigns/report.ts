@@ -1,6 +1,6 @@
 import { enginePolicyOf, MAX_F } from '@askee/compute-protocol/manifest'
 import { taskIdOf } from '@askee/compute-protocol/task-id'
-import type { CampaignId, Digest, Fuel, NodeId, Timestamp } from '@askee/core'
+import { AskeeError, type CampaignId, type Digest, type Fuel, type NodeId, type Timestamp } from '@askee/core'
 import type {
   Accusation,
   CampaignOverview,
@@ -24,6 +24,7 @@ import { countRejectedResults } from '../coordinator/verification/checks.ts'
 import { isProvisional } from '../coordinator/verification/provisional.ts'
 import type { Journal } from '../journal/journal.ts'
 import type { Campaign } from './campaign.ts'
+import { withRejections } from './catalog.ts'
 
 /** The campaign data that reports need, from memory or from the journal. */
 export type CampaignReportInput = Pick<Campaign, 'signed' | 'state' | 'submitted'> &
@@ -96,6 +97,26 @@ export function buildCampaignReport(
   return { ...overview, tasks }
 }
 
+/** @throws AskeeError `compute/large-results` */
+export function readSmallOutput(journal: Journal, id: CampaignId, digest: Digest): Uint8Array | undefined {
+  if (!journal.hasFile(id, digest)) return journal.blob(id, digest)
+  throw new AskeeError('compute/large-results', 'results above 64 KiB are read one by one, with output()')
+}
+
+/** @throws AskeeError `compute/unknown-task` */
+export function readTaskOverview(
+  journal: Journal,
+  campaign: CampaignReportInput,
+  index: number,
+): TaskOverview {
+  const task = campaign.state.tasks[index]
+  if (task === undefined) throw new AskeeError('compute/unknown-task', `the job has no task ${index}`)
+  return withRejections(
+    buildTaskOverview(campaign, task, index),
+    journal.catalog.rejections(campaign.signed.id, index),
+  )
+}
+
 /** Builds a campaign's report without its outputs. */
 export function buildCampaignOverview(
   journal: Journal,
@@ -104,6 +125,7 @@ export function buildCampaignOverview(
 ): CampaignOverview {
   const { signed, state, submitted, turnedAway } = campaign
   const confidence = computeVerificationStats(state)
+  const rejections = journal.catalog.rejections(signed.id)
   return {
     id: signed.id,
     purpose: signed.manifest.purpose,
@@ -117,7 +139,9 @@ export function buildCampaignOverview(
     resources: signed.manifest.resources,
     ...buildQueueEntry(state),
     ...(confidence && { confidence }),
-    tasks: state.tasks.map((task, index) => buildTaskOverview(campaign, task, index)),
+    tasks: state.tasks.map((task, index) =>
+      withRejections(buildTaskOverview(campaign, task, index), rejections),
+    ),
     accused: state.accusations.map((record) => buildAccusation(journal, signed.id, record)),
     credit: new Map(
       Object.entries(state.credit).map(([node, fuel]) => [node as NodeId, BigInt(fuel) as Fuel]),
@@ -142,11 +166,7 @@ function isAnswered(state: CoordinatorState, task: TaskRecord): boolean {
 }
 
 /** Builds one task's report without its output. */
-export function buildTaskOverview(
-  campaign: CampaignReportInput,
-  task: TaskRecord,
-  index: number,
-): TaskOverview {
+function buildTaskOverview(campaign: CampaignReportInput, task: TaskRecord, index: number): TaskOverview {
   const { outcome } = task
   const undecided = hasBegun(campaign.state, task) ? 'running' : 'pending'
   const failure = failureToReport(campaign.state, task)
