@@ -22,6 +22,19 @@ class Shipping(unittest.TestCase):
         """
         self.assertEqual(run(script), ["[4000]"])
 
+    def test_a_module_with_the_name_of_a_tasks_script_is_refused(self):
+        script = """
+            import sys
+            sys.path.insert(0, "lib")
+            import main
+            try:
+                askee.map(main.double, [1], local=True, compare="off").values()
+            except askee.AskeeError as error:
+                print(error)
+        """
+        (message,) = run(script, **{"lib/main": "def double(x): return 2 * x"})
+        self.assertIn("cannot import your module main.py", message)
+
     def test_members_that_were_assigned_or_deleted_later_behave_as_they_do_here(self):
         script = """
             import collections, dataclasses, functools, math, fractions, helper

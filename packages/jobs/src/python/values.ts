@@ -130,7 +130,10 @@ export function formatPythonValue(root: unknown): { text: string; isPartial: boo
   const format = (value: unknown): string => {
     if (Array.isArray(value)) return `[${value.map(format).join(', ')}]`
     if (value instanceof Map) {
-      const pairs = Array.from(value, ([key, one]) => `${formatKey(key)}: ${format(one)}`)
+      const keys = Array.from(value.keys(), formatKey)
+      // A reader of JSON keeps only one of the keys 1 and "1".
+      if (new Set(keys).size < keys.length) isPartial = true
+      const pairs = Array.from(value.values(), (one, i) => `${keys[i]}: ${format(one)}`)
       return `{${pairs.join(', ')}}`
     }
     if (value instanceof Omitted || value instanceof Uint8Array) {
@@ -138,6 +141,7 @@ export function formatPythonValue(root: unknown): { text: string; isPartial: boo
       return JSON.stringify(`<${value instanceof Omitted ? value.type : 'bytes'}>`)
     }
     if (typeof value === 'bigint') return String(value)
+    if (Object.is(value, -0)) return '-0.0'
     return JSON.stringify(
       typeof value === 'number' && !Number.isFinite(value) ? String(value) : (value ?? null),
     )

@@ -89,6 +89,8 @@ it.each([
     true,
   ],
   ['["array","|u1",["tuple",1000000000,0],["bytearray",0]]', '[]', false],
+  ['["list",-0.0]', '[-0.0]', false],
+  ['["dict",1,"a","1","b"]', '{"1": "a", "1": "b"}', true],
 ])('CMP-24 shows the Python value %s as JSON', (json, text, isPartial) => {
   const { value } = decodePythonValue(message(json, Buffer.of(1, 2, 3, 4)))
   expect(formatPythonValue(value)).toEqual({ text, isPartial })

@@ -88,7 +88,7 @@ class Agent:
         if error.code not in _GONE:
             raise error
         if self.control in _answered:
-            self._report("The agent has stopped. The script continues if you restart it within five minutes: askee agent")
+            self._report("The agent has stopped. The script continues if you restart it within five minutes")
             deadline = time.monotonic() + _RESTART_SECONDS
             while time.monotonic() < deadline:
                 time.sleep(_POLL_SECONDS)

@@ -6,6 +6,7 @@ stored in the agent together with the runtime: the option `files`, the researche
 values, and perhaps a snapshot, which spares each task its imports. Any other large value goes with its task.
 """
 
+import sys
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
@@ -60,6 +61,12 @@ class Tasks:
     def shared_files(self, values: Iterable[str]) -> Files:
         """Returns the user's files, the code that is sent, and the large values with these file names."""
         code = {f"{CODE_FOLDER}/{path}": file for path, file in self.shipment.modules.files.items()}
+        if SCRIPT in code and "main" in sys.modules:
+            # Records recognize a function's task by this path.
+            raise AskeeError(
+                "askee/cannot-send",
+                "a task cannot import your module main.py, because its own script has that name. Move what the function needs into a module with another name",
+            )
         large_values = {name: self.shipment.values[name] for name in sorted(values)}
         return {**self.files, **code, **large_values}
 
