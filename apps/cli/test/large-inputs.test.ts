@@ -1,8 +1,8 @@
-import { createHash } from 'node:crypto'
-import { readFileSync, truncateSync } from 'node:fs'
+import { readFileSync, statSync, truncateSync } from 'node:fs'
 import { createControlClient } from '@askee/client'
 import { digestOf } from '@askee/core'
-import { encodeProgramInput } from '@askee/wasi'
+import { RunRecord } from '@askee/jobs'
+import { encodeProgramInput, type ProgramInput } from '@askee/wasi'
 import { describe, expect, it, vi } from 'vitest'
 import { formatCampaignTable } from '../src/commands/jobs/campaigns.ts'
 import { encodeProgramOutput } from './mock-agent.ts'
@@ -29,6 +29,14 @@ async function createFixture(names: readonly string[], bytes: number) {
   return fixture
 }
 
+function digestWith(
+  entry: ReturnType<RunRecord['entries']['get']>,
+  input: Omit<ProgramInput, 'seed'>,
+): string {
+  const { seed = '', date } = entry?.conditions ?? {}
+  return digestOf(encodeProgramInput({ ...input, seed: Buffer.from(seed, 'hex'), date }))
+}
+
 const NO_AUDITS = {
   results: 0,
   audited: 0,
@@ -42,23 +50,24 @@ const NO_AUDITS = {
 }
 
 describe('large input files', { timeout: 120_000 }, () => {
-  it.each([1, 65])('CMP-21 keep their encoding and seed (%i MiB)', async (mib) => {
-    const { agent, run } = await createFixture(['a'], mib * MIB)
+  it.each([1, 65])('CMP-21 are sent with the recorded seed and date (%i MiB)', async (mib) => {
+    const { agent, run, at } = await createFixture(['a'], mib * MIB)
     await run(['a'])
     const stdin = Buffer.alloc(mib * MIB).fill('a', 0, 1)
-    const seed = createHash('sha256').update(stdin).digest()
-    expect(agent.requests[0]?.inputs).toEqual([digestOf(encodeProgramInput({ args: ['p'], stdin, seed }))])
+    const entry = RunRecord.read(at('out')).get('a')
+    expect(agent.requests[0]?.inputs).toEqual([digestWith(entry, { args: ['p'], stdin })])
   })
 
-  it('NET-8 are not read whole in a folder or in a sweep, and keep their encoding and seed', async () => {
+  it('NET-8 are not read whole in a folder or in a sweep, and keep their encoding', async () => {
     const { agent, run, at } = await createFixture(['d/a'], 17 * MIB)
     const bytes = Buffer.alloc(17 * MIB).fill('d/a', 0, 3)
-    const seedOf = (values: string) => createHash('sha256').update(bytes).update(values).digest()
     await run(['d'], '--', '{}')
     await run(['d/a'], '--sweep', 'n=7', '--', '{n}')
+    const [folder, sweep] = RunRecord.read(at('out')).values()
+    const files = [{ path: 'd/a', bytes, modified: statSync(at('d/a')).mtimeMs }]
     expect(agent.requests.flatMap(({ inputs }) => inputs)).toEqual([
-      digestOf(encodeProgramInput({ args: ['p', 'd'], files: [{ path: 'd/a', bytes }], seed: seedOf('') })),
-      digestOf(encodeProgramInput({ args: ['p', '7'], stdin: bytes, seed: seedOf('[["7"],0]') })),
+      digestWith(folder, { args: ['p', 'd'], files }),
+      digestWith(sweep, { args: ['p', '7'], stdin: bytes }),
     ])
     expect(vi.mocked(readFileSync).mock.calls.map(([path]) => path)).not.toContain(at('d/a'))
   })

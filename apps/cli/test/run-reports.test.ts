@@ -207,10 +207,10 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
     expect(text).not.toContain('exists')
   })
 
-  it('WSM-12 mention the simulated date and a file that is not returned, and add no file to the result', async () => {
+  it('WSM-12 mention a file that is not returned, and add no file to the result', async () => {
     const { run, at } = await createStudy({}, () => ['date', `left-${hex('/tmp/a.csv')}`])
     const { text } = await run()
-    expect(text).toMatch(/warning: n=2 read the date.*1 January 2000/)
+    expect(text).not.toContain('date')
     expect(text).toContain('n=2 created a file that is not returned, such as /tmp/a.csv')
     expect(existsSync(at('study/out/n=2.files'))).toBe(false)
   })

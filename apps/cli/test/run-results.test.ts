@@ -30,7 +30,7 @@ const fileRecord = (path: string, text: string): Uint8Array =>
     concat(new Uint8Array(Uint32Array.of(utf8(path).length).buffer), utf8(path), utf8(text)),
   )
 
-it('WSM-12 askee results mentions the paths that tasks missed and the date, with and without a folder', async () => {
+it('WSM-12 askee results mentions the paths that tasks missed, with and without a folder', async () => {
   const { run, at, agent } = await createResearcherFixture({ a: '1', b: '2' })
   const findings = [`missed-${Buffer.from('da\u001bta').toString('hex')}`, 'date']
   const records = findings.map((finding) => fileRecord(`.askee-report/${finding}`, ''))
@@ -46,7 +46,6 @@ it('WSM-12 askee results mentions the paths that tasks missed and the date, with
   ])
     expect(assessJob([ended], []).notes).toEqual([
       expect.stringMatching(/^tasks looked in vain for da[ -~]+ta\. /),
-      expect.stringContaining('1 task read the simulated date'),
     ])
 })
 

@@ -41,7 +41,6 @@ export type NoticeCode =
   | 'number-format'
   | 'outside-folder'
   | 'preparing'
-  | 'read-date'
   | 'renamed-result'
   | 'renamed-table'
   | 'revised-result'

@@ -123,7 +123,9 @@ class Agent {
 let processes = 0
 
 interface Settings
-  extends Partial<Pick<RunJoin, 'options' | 'script' | 'resume' | 'runtime' | 'seed' | 'run'>> {
+  extends Partial<
+    Pick<RunJoin, 'options' | 'script' | 'resume' | 'runtime' | 'seed' | 'scriptSeed' | 'run'>
+  > {
   readonly batch?: number
   readonly isExecutor?: boolean
   readonly absent?: string[]
@@ -145,7 +147,7 @@ class Script {
     const { script = 'a.py', resume = true, runtime = '1', seed = '1', run = `${processes++}/0` } = settings
     this.#agent = agent
     this.#settings = settings
-    this.#run = { run, script, resume, runtime, seed, work: 'work' }
+    this.#run = { run, script, resume, runtime, seed, scriptSeed: settings.scriptSeed, work: 'work' }
   }
 
   get job(): string {
@@ -298,9 +300,18 @@ describe('a map', () => {
     const maxDraws = async (items: string, seed: string) =>
       (await run(agent, items, { seed })).reused.flatMap(({ tasks }) => tasks.map((task) => task.maxDraws))
     await run(agent, 'a b c')
-    expect(await maxDraws('a b c', '1')).toEqual([2, 2, 2])
-    expect(await maxDraws('a c b', '2')).toEqual([1, 0, 0])
+    // A run that continues the job takes over its seed.
+    expect(await maxDraws('a b c', '4')).toEqual([2, 2, 2])
+    expect(await maxDraws('a c b', '2')).toEqual([2, 0, 0])
     expect(await maxDraws('a', '3')).toEqual([0])
+  })
+
+  it('WSM-12 accepts no random numbers that follow from another seed of the script', async () => {
+    const agent = new Agent()
+    const maxDraws = async (seed: string, scriptSeed: string) =>
+      (await run(agent, 'a', { seed, scriptSeed })).reused[0]?.tasks[0]?.maxDraws
+    await run(agent, 'a', { scriptSeed: 'one' })
+    expect([await maxDraws('2', 'one'), await maxDraws('3', 'two')]).toEqual([2, 0])
   })
 })
 

@@ -5,6 +5,8 @@ import { compareOutputs, judgeLines } from '../src/comparison/difference.ts'
 
 const output = (text: string) => ({ stdout: utf8(text), stderr: utf8(''), files: [], exitCode: 0 })
 
+const TODAY = new Date().toLocaleDateString('sv')
+
 it.each([
   ['same', 'x 0.30000000000000004\r\n', ['x  0.3\n']],
   ['same', '0.606455E+00 0.1E-03', ['0.606455D+00 0.1D-03']],
@@ -13,8 +15,9 @@ it.each([
   [
     'same',
     '7\n# CPU time: 0.00u\nSat Jan  1 00:00:00 2000',
-    ['7\n# CPU time: 0.31u\nMon May  4 10:00:00 2026'],
+    [`7\n# CPU time: 0.31u\n${new Date().toDateString().replace(/\d{4}/, '10:00:00 $&')}`],
   ],
+  ['different', '2020-05-04 10:00', ['2020-05-04 11:00']],
   ['different', '10000000001', ['10000000002']],
   ['different', '0.1', ['0.2']],
   ['different', 'p=1e-50', ['p=1e-30']],
@@ -52,9 +55,9 @@ it.each([
   ['different', 'ok\nwind 3.5 m/sec', ['ok\nwind 9.5 m/sec', 'ok\nwind 9.5 m/sec']],
   ['same', '# Mc/sec: inf', ['# Mc/sec: 812.1', '# Mc/sec: 790.4']],
   ['different', '5 hits, 0 reads/s', ['6 hits, 81 reads/s', '6 hits, 79 reads/s']],
-  ['same', '2000-01-01T00:00:00Z loss 0.5', ['2026-05-04T10:11:12Z loss 0.5']],
-  ['different', 'ok\n2000-01-01 00:00:00 loss 0.5', ['ok\n2026-05-04 10:11:12 loss 0.7']],
-  ['different', '2000-01-01 00:00:00,17', ['2026-05-04 10:11:12,18']],
+  ['same', '2000-01-01T00:00:00Z loss 0.5', [`${TODAY}T10:11:12Z loss 0.5`]],
+  ['different', 'ok\n2000-01-01 00:00:00 loss 0.5', [`ok\n${TODAY} 10:11:12 loss 0.7`]],
+  ['different', '2000-01-01 00:00:00,17', [`${TODAY} 10:11:12,18`]],
   ['same', '\0a', ['\0a']],
   ['different', '\0a', ['\0b']],
   ['unknown', '\0a', ['\0b', '\0c']],

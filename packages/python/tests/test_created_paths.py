@@ -123,7 +123,7 @@ class Settings(unittest.TestCase):
 
 
 class FileTimes(unittest.TestCase):
-    def test_the_native_run_has_the_real_times_and_a_difference_names_them(self):
+    def test_the_native_run_has_the_real_times(self):
         script = """
             os.utime("a.txt", (1234, 1234))
             def age(name):
@@ -131,7 +131,7 @@ class FileTimes(unittest.TestCase):
             askee.map(age, ["a.txt"], files=["a.txt"], local=True).values()
             print(*warned)
         """
-        self.assertRegex(run(script)[0], "but 1234 in your own Python.*same modification time")
+        self.assertRegex(run(script)[0], "but 1234 in your own Python")
 
 
 if __name__ == "__main__":

@@ -195,8 +195,8 @@ class Isolation(unittest.TestCase):
                     model.rng.random(),
                 )
 
-            whole = unchecked(draw, [0] * 4, batch_size=4).values()
-            parts = unchecked(draw, [0] * 4, batch_size=2).values()
+            whole = unchecked(draw, [0] * 4, batch_size=4, idempotency_key="k").values()
+            parts = unchecked(draw, [0] * 4, batch_size=2, idempotency_key="k").values()
             print("same in smaller batches:", whole == parts)
             print("distinct numbers:", len({number for row in whole for number in row}))
             print("warned:", "global generator rng" in str(warned))
@@ -306,21 +306,6 @@ class Session(unittest.TestCase):
             "warnings: {<class 'model.Slow'>}",
         ]
         self.assertEqual(run(script, model=model), expected)
-
-    def test_local_time_causes_a_warning_outside_utc(self):
-        script = """
-            import datetime, time
-
-            os.environ["TZ"] = "JST-9"
-            time.tzset()
-            for function in (
-                lambda _: datetime.datetime.now(datetime.timezone.utc),
-                lambda _: datetime.datetime.now(),
-            ):
-                unchecked(function, [0])
-                print("time zone" in str(warned))
-        """
-        self.assertEqual(run(script), ["False", "True"])
 
     def test_a_link_that_leaves_what_was_named_is_not_sent(self):
         script = """

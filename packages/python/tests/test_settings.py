@@ -131,11 +131,3 @@ class Settings(unittest.TestCase):
         """)
         lines = run(script, **{"site-packages/library": library})
         self.assertEqual(lines, ["sent: ['LABEL', 'DEFAULTS']", "withheld: 6"])
-
-    def test_a_seed_of_the_script_causes_a_warning_only_for_a_call_that_relies_on_it(self):
-        script = """
-            random.seed(1)
-            results = unchecked(lambda n: (n and random.seed(n), random.random()), [0, 1])
-            print([len(one._warnings) for one in results], *warned)
-        """
-        self.assertRegex(run(script)[0], r"^\[1, 0\] random.seed\(\) in your script does not reach a task")

@@ -152,17 +152,6 @@ class Shipping(unittest.TestCase):
         remote, native = run(script, helper=helper)
         self.assertEqual(remote, native)
 
-    def test_a_seed_from_whole_seconds_causes_a_warning(self):
-        script = """
-            import random, time, warnings
-
-            warnings.showwarning = lambda message, *_: print(message)
-            askee.map(
-                lambda _: random.Random(int(time.time())).random(), [0], local=True, compare="off"
-            ).values()
-        """
-        self.assertIn("takes a seed from the clock", run(script)[0])
-
     def test_a_function_is_sent_with_its_helpers_constants_classes_and_modules(self):
         script = """
             import collections, dataclasses, enum, functools, xml.dom.minidom, helper

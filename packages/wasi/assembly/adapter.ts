@@ -4,6 +4,7 @@
  * drops the start function, so a variable's initial value must be a literal.
  */
 import { inputRead, inputSize, programStart } from './abi'
+import { startDateAt } from './clock'
 import { initDescriptors } from './descriptors'
 import {
   addFixedEntry, displaceEntry, ENTRY_INODE, findEntry, initDirectories, rootDirectory, setName, unhideEntry,
@@ -11,7 +12,7 @@ import {
 import { OK } from './errno'
 import { createRoot } from './image'
 import { allocateOrTrap, getField, getField64, heapBase, initMemory, setField, setField64 } from './memory'
-import { createInode, IN_INPUT, inodeType, TYPE_DIRECTORY } from './nodes'
+import { createInode, IN_INPUT, inodeType, setAllTimes, TYPE_DIRECTORY } from './nodes'
 import { finishOutput, initOutput, isPlainMode } from './output'
 import { seedRandom } from './random'
 import { openStandardFiles } from './standard-files'
@@ -59,6 +60,8 @@ const ENTRY_BYTES: u32 = 24
 
 /** Offset of the input header's copy in the adapter's memory. */
 let header: u32 = 0
+/** Offset of the date and the entries' times in that header, or 0 if it has none. */
+let times: u32 = 0
 
 /** Runs the program with the task's input as its stdin, and its stdout as the task's output. */
 export function run_plain(): void {
@@ -90,6 +93,11 @@ export function run_described(): void {
   header = allocateOrTrap(bytes)
   inputRead(heapBase + header, 0, bytes)
   seedRandom(getField64(header, SEED))
+  const entriesEnd = FIRST_ENTRY + headerField(ENTRIES) * ENTRY_BYTES
+  if (headerField(ARGUMENTS + 4) > entriesEnd) {
+    times = entriesEnd
+    startDateAt(getField64(header, times))
+  }
   start()
 }
 
@@ -123,6 +131,8 @@ function addInputFiles(): void {
       if (entry != 0) displaceEntry(entry)
       entry = addFixedEntry(parent, createInode(type, IN_INPUT, headerField(at + 16), headerField(at + 20)), 0)
     }
+    const modified: u64 = times == 0 ? 0 : getField64(header, times + 8 + index * 8)
+    if (modified != 0) setAllTimes(getField(entry, ENTRY_INODE), modified)
     setField(inodes, index * 4 + 4, getField(entry, ENTRY_INODE))
   }
 }

@@ -1,21 +1,29 @@
 import { INVAL, OK } from './errno'
 
-/**
- * The time of every clock, in nanoseconds. It starts at midnight of 1 January 2000, UTC, and each read advances it by
- * `TICK`. Sleeping returns at once and advances it too.
- */
-export let clockTime: u64 = 946_684_800_000_000_000
-/** The timestamp of the files that come with the task. */
+/** Midnight of 1 January 2000, UTC: the start of the timers, and the date and the file times of an input that states none. */
 export const START_TIME: u64 = 946_684_800_000_000_000
+/** The time of the timers, in nanoseconds. Each read advances it by `TICK`. Sleeping returns at once and advances it too. */
+let clockTime: u64 = 946_684_800_000_000_000
+/** How far the date is ahead of the timers. Programs of `askee cc` subtract `START_TIME` to get their CPU time. */
+let dateOffset: u64 = 0
 const TICK: u64 = 1000
 
+const REALTIME: i32 = 0
 const CLOCK: u8 = 0
 const SUBSCRIPTION_BYTES: u32 = 48
 const EVENT_BYTES: u32 = 32
 
-export function clock_time_get(_clock: i32, _precision: u64, result: u32): i32 {
+export function startDateAt(date: u64): void {
+  dateOffset = date - START_TIME
+}
+
+export function currentDate(): u64 {
+  return clockTime + dateOffset
+}
+
+export function clock_time_get(clock: i32, _precision: u64, result: u32): i32 {
   clockTime += TICK
-  store<u64>(result, clockTime)
+  store<u64>(result, clock == REALTIME ? currentDate() : clockTime)
   return OK
 }
 
@@ -53,5 +61,6 @@ function dueTime(subscription: u32, begin: u64): u64 {
   if (load<u8>(subscription + 8) != CLOCK) return 0
   const timeout = load<u64>(subscription + 24)
   const isAbsolute = (load<u16>(subscription + 40) & 1) != 0
-  return isAbsolute ? timeout : begin + timeout
+  if (!isAbsolute) return begin + timeout
+  return load<i32>(subscription + 16) == REALTIME ? max(timeout, currentDate()) - dateOffset : timeout
 }

@@ -7,7 +7,7 @@ import {
   addFixedEntry, findLoadedEntry, FLAG_HIDDEN, MAX_NAME_BYTES, nameBuffer, nameLength, setName,
 } from './directory'
 import { allocateOrTrap, getField, getField64, heapBase } from './memory'
-import { createInode, IN_IMAGE, IN_INPUT, INODE_START, inodeSize, TYPE_DIRECTORY, TYPE_FILE } from './nodes'
+import { createInode, IN_IMAGE, IN_INPUT, INODE_START, inodeSize, setAllTimes, TYPE_DIRECTORY, TYPE_FILE } from './nodes'
 
 /** Whether this build supports shared files. If not, it omits the import `shared_read`, which older nodes reject. */
 // @ts-expect-error: defined by scripts/compile.ts
@@ -21,12 +21,15 @@ const FIRST_RECORD: u64 = 8
 const RECORD_NAME: u32 = 0
 const RECORD_NAME_LENGTH: u32 = 4
 const RECORD_TYPE: u32 = 6
-const RECORD_HIDDEN: u32 = 7
+const RECORD_FLAGS: u32 = 7
 const RECORD_START: u32 = 8
 const RECORD_SIZE: u32 = 16
 const RECORD_BYTES: u32 = 24
+/** The bits of `RECORD_FLAGS`. */
+const IS_HIDDEN: u8 = 1
+const HAS_TIME: u8 = 2
 
-/** Buffer for the index record that was read last, followed by its file name. */
+/** Buffer for the index record that was read last, followed by its file name and its time. */
 let record: u32 = 0
 let recordNameLength: u32 = 0
 
@@ -38,7 +41,7 @@ export function readImage(address: u32, offset: u64, length: u32): void {
 /** Creates the root directory's inode from the image, or an empty root if there is no image. */
 export function createRoot(): u32 {
   if (HAS_IMAGE) {
-    record = allocateOrTrap(RECORD_BYTES + MAX_NAME_BYTES)
+    record = allocateOrTrap(RECORD_BYTES + MAX_NAME_BYTES + 8)
     if (sharedRead(heapBase + record, 0, 8) != 0) {
       if (getField64(record, 0) != MAGIC) unreachable()
       readRecord(0)
@@ -57,11 +60,20 @@ function readRecord(number: u64): void {
 
 function inodeFromRecord(): u32 {
   const type = load<u8>(heapBase + record + RECORD_TYPE) == TYPE_DIRECTORY ? TYPE_DIRECTORY : TYPE_FILE
-  return createInode(type, IN_IMAGE, getField64(record, RECORD_START), getField64(record, RECORD_SIZE))
+  const inode = createInode(type, IN_IMAGE, getField64(record, RECORD_START), getField64(record, RECORD_SIZE))
+  if (inode != 0 && hasFlag(HAS_TIME)) {
+    readImage(heapBase + record + RECORD_BYTES + MAX_NAME_BYTES, getField(record, RECORD_NAME) - 8, 8)
+    setAllTimes(inode, getField64(record, RECORD_BYTES + MAX_NAME_BYTES))
+  }
+  return inode
+}
+
+function hasFlag(flag: u8): bool {
+  return (load<u8>(heapBase + record + RECORD_FLAGS) & flag) != 0
 }
 
 function addRecord(directory: u32): u32 {
-  return addFixedEntry(directory, inodeFromRecord(), load<u8>(heapBase + record + RECORD_HIDDEN) != 0 ? FLAG_HIDDEN : 0)
+  return addFixedEntry(directory, inodeFromRecord(), hasFlag(IS_HIDDEN) ? FLAG_HIDDEN : 0)
 }
 
 /** Searches a directory of the image for the name in `nameBuffer`. Returns a new entry, or 0 if it is missing. */

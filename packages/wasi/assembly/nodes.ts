@@ -1,5 +1,5 @@
 /** Inodes for files, directories, symbolic links, devices and streams. directory.ts maps names to them. */
-import { clockTime, START_TIME } from './clock'
+import { currentDate, START_TIME } from './clock'
 import { CONTENT_FIELDS_BYTES, freeContent } from './content'
 import { INVAL, OK } from './errno'
 import { allocateBlock, freeBlock, getField, getField64, heapBase, setField, setField64 } from './memory'
@@ -49,9 +49,12 @@ export function createInode(type: u32, source: u32, start: u64 = 0, size: u64 = 
   setField64(inode, NUMBER, ++lastNumber)
   setField64(inode, INODE_START, start)
   setField64(inode, INODE_SIZE, size)
-  const time = source == IN_MEMORY ? clockTime : START_TIME
-  for (let field = ACCESSED; field <= CHANGED; field += 8) setField64(inode, field, time)
+  setAllTimes(inode, source == IN_MEMORY ? currentDate() : START_TIME)
   return inode
+}
+
+export function setAllTimes(inode: u32, time: u64): void {
+  for (let field = ACCESSED; field <= CHANGED; field += 8) setField64(inode, field, time)
 }
 
 export function inodeType(inode: u32): u32 {
@@ -87,8 +90,8 @@ export function addLinks(inode: u32, count: i32): void {
 }
 
 export function markModified(inode: u32): void {
-  setField64(inode, MODIFIED, clockTime)
-  setField64(inode, CHANGED, clockTime)
+  setField64(inode, MODIFIED, currentDate())
+  setField64(inode, CHANGED, currentDate())
 }
 
 const SET_ACCESSED: i32 = 1
@@ -100,10 +103,10 @@ export function setTimes(inode: u32, accessed: u64, modified: u64, flags: i32): 
   // A time and "now" exclude each other.
   if ((flags & (flags >> 1) & (SET_ACCESSED | SET_MODIFIED)) != 0) return INVAL
   if ((flags & SET_ACCESSED) != 0) setField64(inode, ACCESSED, accessed)
-  if ((flags & SET_ACCESSED_NOW) != 0) setField64(inode, ACCESSED, clockTime)
+  if ((flags & SET_ACCESSED_NOW) != 0) setField64(inode, ACCESSED, currentDate())
   if ((flags & SET_MODIFIED) != 0) setField64(inode, MODIFIED, modified)
-  if ((flags & SET_MODIFIED_NOW) != 0) setField64(inode, MODIFIED, clockTime)
-  setField64(inode, CHANGED, clockTime)
+  if ((flags & SET_MODIFIED_NOW) != 0) setField64(inode, MODIFIED, currentDate())
+  setField64(inode, CHANGED, currentDate())
   return OK
 }
 

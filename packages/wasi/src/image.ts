@@ -1,5 +1,5 @@
 import { AskeeError, utf8 } from '@askee/core'
-import { isContainedPath } from './input.ts'
+import { isContainedPath, TIME_BYTES, toNanoseconds } from './input.ts'
 
 /** One of a campaign's shared files. */
 export interface ImageFile {
@@ -12,6 +12,8 @@ export interface ImageFile {
   readonly size: number
   /** Index of an earlier file in the list that has the same content, which is then stored only once. */
   readonly sameAs?: number
+  /** The modification time, in milliseconds since 1970. Default: 1 January 2000. */
+  readonly modified?: number | undefined
 }
 
 /** The positions of the index and the files in an image. All bytes between them are zero. */
@@ -33,6 +35,7 @@ const MAGIC = 'AskeeIm1'
 const ENTRY_BYTES = 24
 const DIRECTORY = 3
 const FILE = 4
+const [IS_HIDDEN, HAS_TIME] = [1, 2]
 const MAX_NAME_BYTES = 1024
 
 interface Entry {
@@ -42,6 +45,8 @@ interface Entry {
   /** Position of a file in the caller's list. */
   readonly position: number
   hidden: boolean
+  /** A directory has the time of its newest file. The root has none. */
+  modified?: number
   /** The index of a directory's first child among all entries. */
   firstChild: number
   /** A file's size, or the number of a directory's children. */
@@ -53,8 +58,8 @@ interface Entry {
  * order of `files`. Large files come last and start at multiples of 1 MiB, so their chunks are the same in every image.
  *
  * The index is: magic, entries, names. Entry 0 is the root. The children of a directory are consecutive entries, sorted
- * by the bytes of their names for binary search. An entry is: name offset (u32), name length (u16), type (u8), hidden
- * (u8), start (u64), size (u64), all little-endian.
+ * by the bytes of their names for binary search. An entry is: name offset (u32), name length (u16), type (u8), flags
+ * (u8), start (u64), size (u64), all little-endian. With the flag `HAS_TIME`, u64 nanoseconds precede its name.
  *
  * @throws AskeeError `wasi/input` for a path that is invalid, given twice, or both a file and a folder
  */
@@ -68,7 +73,10 @@ export function computeImageLayout(files: readonly ImageFile[]): ImageLayout {
       entries.push(child)
   }
   const namesStart = MAGIC.length + entries.length * ENTRY_BYTES
-  const index = new Uint8Array(entries.reduce((sum, { name }) => sum + name.byteLength, namesStart))
+  const timeBytesOf = ({ modified }: Entry): number => (modified === undefined ? 0 : TIME_BYTES)
+  const index = new Uint8Array(
+    entries.reduce((sum, entry) => sum + timeBytesOf(entry) + entry.name.byteLength, namesStart),
+  )
 
   const offsets = files.map(() => 0)
   let size = index.byteLength
@@ -90,10 +98,12 @@ export function computeImageLayout(files: readonly ImageFile[]): ImageLayout {
   let nameOffset = namesStart
   entries.forEach((entry, number) => {
     const at = MAGIC.length + number * ENTRY_BYTES
+    if (entry.modified !== undefined) view.setBigUint64(nameOffset, toNanoseconds(entry.modified), true)
+    nameOffset += timeBytesOf(entry)
     view.setUint32(at, nameOffset, true)
     view.setUint16(at + 4, entry.name.byteLength, true)
     view.setUint8(at + 6, entry.children === undefined ? FILE : DIRECTORY)
-    view.setUint8(at + 7, Number(entry.hidden))
+    view.setUint8(at + 7, (entry.hidden ? IS_HIDDEN : 0) | (entry.modified === undefined ? 0 : HAS_TIME))
     const start = entry.children === undefined ? (offsets[entry.position] as number) : entry.firstChild
     view.setBigUint64(at + 8, BigInt(start), true)
     view.setBigUint64(at + 16, BigInt(entry.size), true)
@@ -106,7 +116,7 @@ export function computeImageLayout(files: readonly ImageFile[]): ImageLayout {
 function buildTree(files: readonly ImageFile[]): Entry {
   const name = utf8('')
   const root: Entry = { name, children: new Map(), position: 0, hidden: false, firstChild: 0, size: 0 }
-  files.forEach(({ path, size, sameAs }, position) => {
+  files.forEach(({ path, size, sameAs, modified }, position) => {
     const refuse = (expected: string): never => {
       throw new AskeeError('wasi/input', `expected ${expected}, received the shared file ${path}`)
     }
@@ -128,6 +138,7 @@ function buildTree(files: readonly ImageFile[]): Entry {
         parent.children?.set(part, entry)
       } else if (isFile || entry.children === undefined) refuse('each path to name one file or folder')
       if (!isAbsolute) entry.hidden = false
+      if (modified !== undefined) entry.modified = Math.max(entry.modified ?? 0, modified)
       parent = entry
     })
   })

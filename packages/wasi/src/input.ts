@@ -9,6 +9,8 @@ export interface ProgramFile<Content = Uint8Array> {
   /** Relative path with `/` separators. */
   readonly path: string
   readonly bytes: Content
+  /** The modification time, in milliseconds since 1970. It is encoded only together with a date. */
+  readonly modified?: number | undefined
 }
 
 /** The arguments, environment, stdin and files of a program. */
@@ -23,10 +25,13 @@ export interface ProgramInput<Content = Uint8Array> {
   readonly folders?: readonly string[]
   /** 8-byte seed for the program's random numbers. */
   readonly seed: Uint8Array
+  /** The date at which the program starts, in milliseconds since 1970. Default: 1 January 2000. */
+  readonly date?: number | undefined
 }
 
 const HEAD_BYTES = 48
 const ENTRY_BYTES = 24
+export const TIME_BYTES = 8
 const FOLDER = 3
 const FILE = 4
 
@@ -34,13 +39,15 @@ interface Entry<Content> {
   readonly parent: number
   readonly name: Uint8Array
   readonly content: Content | null
+  /** A folder has the time of its newest file. 0 for none. */
+  modified: number
 }
 
 /**
  * Encodes the input for a module that was prepared with `input: 'described'`. The layout is: header, file and directory entries,
- * strings, contents. The header holds the input's length up to the end of the strings, the 8-byte seed, and fields that locate
+ * times, strings, contents. The header holds the input's length up to the end of the strings, the 8-byte seed, and fields that locate
  * the arguments, environment and stdin. assembly/adapter.ts reads this format. Numbers are little-endian u32, and offsets count
- * from the start of the input.
+ * from the start of the input. The times are optional: the date and then one for each entry, as u64 nanoseconds.
  *
  * @throws AskeeError `wasi/input` for strings that contain NUL and for paths that lead outside the program's working directory
  */
@@ -63,12 +70,15 @@ export function encodeProgramInputParts<Content extends Sized = Uint8Array>({
   files = [],
   folders = [],
   seed,
+  date,
 }: ProgramInput<Content>): (Content | Uint8Array)[] {
   const entries = entriesOf(files, folders)
   const argumentTexts = zeroEnded(args)
   const environment = Object.entries(env).map(([name, value]) => `${name}=${value}`)
   const environmentTexts = zeroEnded(environment)
-  const textsAt = HEAD_BYTES + entries.length * ENTRY_BYTES
+  const times = date === undefined ? [] : [date, ...entries.map(({ modified }) => modified)]
+  const timesAt = HEAD_BYTES + entries.length * ENTRY_BYTES
+  const textsAt = timesAt + times.length * TIME_BYTES
   const names = entries.map(({ name }) => name)
   const texts = [argumentTexts, environmentTexts, ...names]
   const headBytes = textsAt + texts.reduce((sum, text) => sum + text.byteLength, 0)
@@ -91,6 +101,8 @@ export function encodeProgramInputParts<Content extends Sized = Uint8Array>({
     })
   numbers(0, headBytes)
   out.set(seed.subarray(0, 8), 4)
+  for (const [index, time] of times.entries())
+    view.setBigUint64(timesAt + index * TIME_BYTES, toNanoseconds(time), true)
   numbers(12, args.length, place(argumentTexts), argumentTexts.byteLength)
   numbers(24, environment.length, place(environmentTexts), environmentTexts.byteLength)
   const namePlaces = names.map(place)
@@ -102,6 +114,11 @@ export function encodeProgramInputParts<Content extends Sized = Uint8Array>({
     numbers(HEAD_BYTES + index * ENTRY_BYTES, parent, ...where, content?.byteLength ?? 0)
   })
   return [out, ...contents]
+}
+
+/** WASI has no times before 1970. */
+export function toNanoseconds(milliseconds: number): bigint {
+  return BigInt(Math.round(Math.max(0, milliseconds) * 1000)) * 1000n
 }
 
 /** Whether a relative path stays inside its base directory on every operating system. */
@@ -121,17 +138,19 @@ function entriesOf<Content>(
     const known = folders.get(path)
     if (known !== undefined) return known
     const parent = folderOf(parts.slice(0, -1))
-    folders.set(path, entries.push({ parent, name: utf8(parts.at(-1) ?? ''), content: null }))
+    folders.set(path, entries.push({ parent, name: utf8(parts.at(-1) ?? ''), content: null, modified: 0 }))
     return entries.length
   }
-  for (const { path, bytes } of files) {
+  for (const { path, bytes, modified = 0 } of files) {
     const parts = path.split('/')
     if (!isContainedPath(path)) {
       const text = `expected a path inside of the program's folder and without a backslash, received ${path}: rename the file`
       throw new AskeeError('wasi/input', text)
     }
     const parent = folderOf(parts.slice(0, -1))
-    entries.push({ parent, name: utf8(parts.at(-1) ?? ''), content: bytes })
+    entries.push({ parent, name: utf8(parts.at(-1) ?? ''), content: bytes, modified })
+    for (let folder = entries[parent - 1]; folder !== undefined; folder = entries[folder.parent - 1])
+      folder.modified = Math.max(folder.modified, modified)
   }
   for (const path of emptyFolders) folderOf(path.split('/'))
   return entries

@@ -71,6 +71,15 @@ describe.skipIf(program === undefined)('the environment of a program', () => {
     expect(await random(1)).not.toBe(await random(2))
   })
 
+  it('WSM-12 gives a program the date and the file times of its input and its image', async () => {
+    const files = [{ path: 'own/a', bytes: utf8(''), modified: 1_700_000_000_500 }]
+    const { index } = computeImageLayout([{ path: 'shared/b', size: 0, modified: 1_600_000_000_000 }])
+    const times = ['own/a', 'own', 'shared/b', 'shared', 'new'].map((path) => `modified ${path}`).join(' ')
+    const command = `date put new ${times} sleep-until 1800000060 date`
+    const { lines } = await run(command, { date: 1_800_000_000_000, files }, index)
+    expect(lines.map(Number)).toEqual([18e8, 17e8, 17e8, 16e8, 16e8, 18e8, 18e8 + 60])
+  })
+
   it('WSM-6 outputs files and folders named tmp or dev if the program created them', async () => {
     expect((await run('put tmp put dev')).paths).toEqual(['tmp', 'dev'])
     expect((await run('mkdir tmp put tmp/a')).paths).toEqual(['tmp/a'])

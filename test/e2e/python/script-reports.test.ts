@@ -36,7 +36,7 @@ const notices: string[] = []
 const results = new Map<string, { stdout: string; stderr: string; files: string[] }>()
 
 function emit(event: JobEvent): void {
-  if ('code' in event && /^(?:task-failed|read-date|unreturned-file)$/.test(event.code))
+  if ('code' in event && /^(?:task-failed|unreturned-file)$/.test(event.code))
     notices.push(event.message)
   if (event.type !== 'result') return
   const { stdout, stderr, files } = event.read()
@@ -57,11 +57,10 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(root, { recursive: true }))
 
-it('WSM-12 a script reports an unsent folder, the date and a lost file, and nothing else', () => {
+it('WSM-12 a script reports an unsent folder and a lost file, and nothing else', () => {
   expect(notices).toEqual([
     expect.stringMatching(/^case=glob: looked for unsent, .* Add --files unsent;/),
     expect.stringMatching(/^case=database: looked for old.db, /),
-    expect.stringMatching(/^case=error and 1 other task read the date/),
     expect.stringMatching(/^case=home created .* \/tmp\/table.csv/),
   ])
 })

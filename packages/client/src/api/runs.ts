@@ -65,6 +65,10 @@ const plannedRunSchema = runPlanSchema.extend({
 /** The digest of an uploaded block, or small content in base64. */
 const content = campaign.inputs.element
 const files = z.record(z.string(), content)
+/** Milliseconds since 1970. */
+const date = z.number().min(0).max(Date.UTC(2500))
+/** The modification time of files, by path. */
+const modified = z.record(z.string(), date)
 
 /** A notice keeps its `key` while its causes stay the same, and is shown once. */
 const noticeSchema = z.object({ key: z.string(), phrase: phraseSchema })
@@ -91,8 +95,10 @@ const runSchema = z.strictObject({
   /** The digest of all that determines the results, except for the calls, the options and the runtime. */
   work: digest,
   runtime: digest,
-  /** What unseeded random numbers derive from. */
-  seed: digest,
+  /** What the calls' random numbers derive from. A run that continues a job gets the job's seed instead. */
+  seed: z.string().max(128),
+  /** The digest of the seeds that the script has set, if any. Random numbers from other seeds are not reused. */
+  scriptSeed: digest.optional(),
   /** Whether the run may use the results of other runs. */
   resume: z.boolean(),
   view: runViewSchema,
@@ -139,6 +145,7 @@ const runJoinViewSchema = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('joined'),
     view: runViewSchema,
+    seed: z.string(),
     /** For the submissions of these calls. */
     seen: z.int(),
     /** Whether other runs have sent any of the calls. If not, later calls can be submitted without a join. */
@@ -175,6 +182,9 @@ const runSubmissionSchema = z.strictObject({
   env: z.record(z.string(), z.string()).optional(),
   /** The files that every task has, by path. */
   files: files.optional(),
+  modified: modified.optional(),
+  /** When the first task starts. Each further one starts a second later. Default: now. */
+  date: date.optional(),
   tasks: z
     .array(
       z.strictObject({
@@ -182,7 +192,8 @@ const runSubmissionSchema = z.strictObject({
         args: z.array(z.string()).optional(),
         stdin: content.optional(),
         files: files.optional(),
-        /** Seeds the task's random numbers. Default: derived from `stdin` and `files`. */
+        modified: modified.optional(),
+        /** Seeds the task's random numbers. Default: derived from `idempotencyKey` and the task's index. */
         seed: z.hex().length(16).optional(),
         /** The positions of the task's calls in the job, from which it gets its name. */
         positions: z.array(position).optional(),

@@ -6,10 +6,6 @@ export const FMA_CAUSE =
 const TIME_ZONE = "the sandbox's time zone is UTC. Name the zone"
 /** Each clue applies to Python code that uses one of its names. Only the first is reported. */
 const CLUES: readonly (readonly [names: string, cause: string])[] = [
-  [
-    'getctime getmtime st_ctime st_ctime_ns st_mtime st_mtime_ns',
-    'all sent files have the same modification time in a task, so pass the times as arguments',
-  ],
   ['astimezone fromtimestamp localtime mktime now timestamp today', TIME_ZONE],
   [
     'errstate seterr',

@@ -130,7 +130,7 @@ export class NativeCheck implements AsyncDisposable {
           native: `exit code ${native.output.exitCode}`,
         }
         // Only the task's own messages or its trap can show why it failed.
-        this.#warn(name, sample.verdict, this.#suggestChecks(task, ["the task's error"]))
+        this.#warn(name, sample.verdict, this.#suggestChecks(["the task's error"]))
       } else sample.verdict = { type: 'unknown', reason: 'the task failed, and so did its native run' }
     })
   }
@@ -174,9 +174,7 @@ export class NativeCheck implements AsyncDisposable {
 
   /** Whether a warning has said that results may be wrong. Final after {@link conclude}. */
   get hasWarnings(): boolean {
-    return (
-      this.reports.hasWarnings || this.#samples.values().some(({ verdict }) => verdict.type === 'different')
-    )
+    return this.#samples.values().some(({ verdict }) => verdict.type === 'different')
   }
 
   /** Whether the options ask for a comparison of this program. */
@@ -235,19 +233,17 @@ export class NativeCheck implements AsyncDisposable {
     const isFma = await this.#agreesWithoutFma(task, output, signal).catch(() => undefined)
     if (isFma) return `Likely cause: ${FMA_CAUSE}`
     if (!this.#isPython && isOverflow(difference)) return `Likely cause: overflow. ${NARROW_TYPES}`
-    // What was observed is a better lead than these guesses.
-    if (!haveDifferentNumbers(difference) || this.reports.describe(task).length > 0)
-      return this.#suggestChecks(task, [])
+    if (!haveDifferentNumbers(difference)) return this.#suggestChecks([])
     const fma =
       isFma === undefined ? ['rounding by fused multiply-add (a run without it was not possible)'] : []
     const overflow = !this.#isPython && mayBeOverflow(difference) ? [`an overflow (${NARROW_TYPES})`] : []
-    return this.#suggestChecks(task, [...fma, ...overflow])
+    return this.#suggestChecks([...fma, ...overflow])
   }
 
-  #suggestChecks(task: JobDefinition, suggestions: readonly string[]): string {
+  #suggestChecks(suggestions: readonly string[]): string {
     const script = this.#isPython ? orUndefined(() => readFileSync(this.#job.program, 'utf8')) : undefined
     const guesses = this.#isPython ? [guessPythonCause({ names: script?.match(/\w+/g) ?? [] })] : []
-    return suggestChecks([...this.reports.describe(task), ...suggestions, ...guesses, HELP])
+    return suggestChecks([...suggestions, ...guesses, HELP])
   }
 
   /** Returns undefined if this system cannot turn FMA off. */

@@ -140,7 +140,7 @@ async function placeFiles(folder: string, command: NativeCommand, signal: AbortS
       assertDiskSpace(folder, statSync(file.source).size)
       await copyFile(file.source, target, constants.COPYFILE_FICLONE)
     }
-    // A program that depends on the times must differ from its task, whose files all have the same.
+    // A program that depends on the times must see those that its task sees.
     const source = 'bytes' in file || !command.linksShared ? command.sourceOf?.(path) : undefined
     const original = source === undefined ? undefined : statSync(source, { throwIfNoEntry: false })
     if (original) await utimes(target, original.atime, original.mtime)

@@ -1,4 +1,5 @@
 /** Finds the parts of a line that depend on the clock, which is simulated in a task. */
+import { systemClock } from '@askee/core'
 
 const LABEL = '(?:(?:cpu|wall|clock|real|run|running|execution|user|system)[ _-]?time|elapsed|took)'
 const DECIMAL = String.raw`\d{0,20}\.\d{1,20}(?:e[-+]?\d{1,3})?`
@@ -21,8 +22,6 @@ const RATE = anyOf(
   String.raw`${NUMBER}(?= ?[a-z]{0,20}/s(?:ec)?\b)`,
   String.raw`(?=[-\d.in])(?<=/s(?:ec)?[:=] {0,40})${NUMBER}`,
 )
-/** Matches the date at which a task's clock starts. */
-const TASK_DATE = /\b2000[-/]01[-/]01|\bJan\w* +0?1\b.{1,16}\b2000\b|\b0?1[ -]Jan\w*[ -]2000\b/
 const DATE = anyOf(
   String.raw`\b\d{4}[-/]\d\d[-/]\d\d`,
   String.raw`\b${MONTH} {1,2}\d\d?\b.{1,16}?\b\d{4}\b`,
@@ -35,6 +34,15 @@ function anyOf(...patterns: string[]): RegExp {
   return new RegExp(patterns.join('|'), 'gi')
 }
 
+/** A line with this date is taken to show when the program ran. */
+function hasTodaysDate(line: string): boolean {
+  const now = new Date(systemClock.now())
+  const [, name, , year] = now.toDateString().split(' ')
+  const [month, day] = [`0?${now.getMonth() + 1}`, `0?${now.getDate()}`]
+  const forms = [`${year}[-/]${month}[-/]${day}(?!\\d)`, `${name}\\w* +${day}\\b.{1,16}\\b${year}\\b`]
+  return new RegExp(`\\b(?:${forms.join('|')}|${day}[ -]${name}\\w*[ -]${year}\\b)`).test(line)
+}
+
 /**
  * Returns a pattern for the times in a line, if it has any. A rate such as `5 litres/sec` may be a result, so it counts as the
  * program's speed only if it varies between the native runs.
@@ -42,7 +50,7 @@ function anyOf(...patterns: string[]): RegExp {
 export function findTimes(task: string, natives: readonly string[]): RegExp | undefined {
   const [native = ''] = natives
   const patterns = [
-    TASK_DATE.test(task) && !TASK_DATE.test(native) && DATE,
+    hasTodaysDate(native) && DATE,
     TIMING.test(task) && TIMING.test(native) && DURATION,
     natives.some((line) => line !== native && `${line.match(RATE)}` !== `${native.match(RATE)}`) && RATE,
   ].flatMap((pattern) => (pattern ? pattern.source : []))

@@ -40,6 +40,7 @@ export class Join {
   /** The run's job, and the series that it belongs to. */
   #id: string | undefined
   #series: string | undefined
+  #seed: string
 
   constructor(journal: Journal, request: RunJoin, digests: Digests) {
     const { calls, earlier = [], isComplete } = request
@@ -49,10 +50,11 @@ export class Join {
     this.#calls = { positions: new Map([...earlier, ...calls]), isComplete }
     this.#group = new Set(calls.map(([key]) => key))
     this.#series = request.view.series
+    this.#seed = request.seed
   }
 
   async perform(): Promise<RunJoinView> {
-    const { run, script, runtime, resume, view, earlier, absentScripts } = this.#request
+    const { run, script, runtime, resume, view, earlier, absentScripts, scriptSeed } = this.#request
     const { index } = this.#journal
     const keys = resume ? [...this.#calls.positions.keys()] : []
     const matches = await findMatches(index, this.#digests.work, run, keys)
@@ -70,7 +72,10 @@ export class Join {
     // A script that no longer exists was moved. Otherwise this one is a copy.
     const isOfScript = ({ labels }: EarlierJob): boolean =>
       !scripts.has(labels.script ?? '') || absentScripts?.includes(labels.script ?? '') === true
-    const others = rankJobs(current.filter(isOfScript), this.#calls)
+    const hasScriptSeed = ({ description }: Part): boolean => description.scriptSeed === scriptSeed
+    const hasOtherSeeds = ({ parts }: EarlierJob): number => Number(!parts.some(hasScriptSeed))
+    const candidates = current.filter(isOfScript).sort((a, b) => hasOtherSeeds(a) - hasOtherSeeds(b))
+    const others = rankJobs(candidates, this.#calls)
 
     let own = present
     if (earlier !== undefined) own = await this.#choose(present, others)
@@ -80,6 +85,9 @@ export class Join {
       if (original !== undefined) this.#notices.push(notices.hasOtherScript(original))
       else if (unused.length > 0) this.#notices.push(notices.hasOtherRuntime())
     }
+    // Once the run has a job, its calls are under way with its present seed.
+    if (view.job === undefined)
+      this.#seed = own?.parts.findLast(hasScriptSeed)?.description.seed ?? this.#seed
     const left = own === present ? undefined : present
     const joined = await this.#place(
       own,
@@ -101,6 +109,7 @@ export class Join {
         ...(this.#series !== undefined && { series: this.#series }),
         length: earlier === undefined ? view.length : length,
       },
+      seed: this.#seed,
       seen: index.lastSequence(),
       hasEarlier: matches.length > 0,
       reused: joined.reused,
@@ -170,7 +179,7 @@ export class Join {
       const wanted = placed.filter(({ key }) => this.#group.has(key))
       placedCount += placed.length - wanted.length
       if (wanted.length === 0) continue
-      reused.push(describeReuse(part, wanted, this.#request.seed, part !== source))
+      reused.push(describeReuse(part, wanted, { ...this.#request, seed: this.#seed }, part !== source))
       if (part === source) ownCount += wanted.length
       else {
         copiedCount += wanted.length

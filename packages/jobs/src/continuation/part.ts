@@ -7,10 +7,11 @@ import { decodeOutcome, describeFailure } from '../results/outputs.ts'
 
 /** What is stored with a campaign when it is submitted. It never changes. */
 export interface Description {
-  /** The digests of the runtime, of the tasks' limits, and of the seed of unseeded random numbers. */
+  /** The digests of the runtime and of the tasks' limits, and the run's `seed` and `scriptSeed`. */
   readonly runtime: string
   readonly limits: string
   readonly seed: string
+  readonly scriptSeed?: string | undefined
   /** Each task's calls. An empty key marks a call whose file changed while it was sent. */
   readonly tasks: readonly { readonly keys: readonly string[]; readonly positions: readonly number[] }[]
 }

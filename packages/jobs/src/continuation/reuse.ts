@@ -5,7 +5,7 @@
  * to use a task only if the run has all of its calls: a task is verified and recorded as a whole, so a call that the
  * user has removed would otherwise appear in the job's record.
  */
-import type { ReusedCampaignView } from '@askee/client'
+import type { ReusedCampaignView, RunJoin } from '@askee/client'
 import { getOrInsert } from '@askee/core'
 import { type Part, positionOf, type Slot } from './part.ts'
 
@@ -69,13 +69,14 @@ export async function selectSlots(
 export function describeReuse(
   part: Part,
   slots: readonly Slot[],
-  seed: string,
+  { seed, scriptSeed }: Pick<RunJoin, 'seed' | 'scriptSeed'>,
   isCopy: boolean,
 ): ReusedCampaignView {
   const { campaign, description } = part
   const hasSameSeed = description.seed === seed
   // Unseeded numbers depend on the seed and on a call's position. The initializer's must be equal for all calls.
-  const drawsInPlace = hasSameSeed ? SHARED_DRAWS : isCopy ? NO_DRAWS : OWN_DRAWS
+  const isForeign = isCopy || description.scriptSeed !== scriptSeed
+  const drawsInPlace = hasSameSeed ? SHARED_DRAWS : isForeign ? NO_DRAWS : OWN_DRAWS
   const tasks = [...Map.groupBy(slots, ({ task }) => task)].map(([index, ofTask]) => {
     const sent = description.tasks[index]?.positions ?? []
     const positions: (number | null)[] = sent.map(() => null)

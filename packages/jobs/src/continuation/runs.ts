@@ -81,7 +81,7 @@ export class Runs {
   async #continue(run: Continued, { work, limits }: Digests): Promise<SubmittedRunView> {
     const { host, index } = this.#journal
     const { idempotencyKey, continuation } = run
-    const { view, runtime, seed, causes } = continuation
+    const { view, runtime, seed, scriptSeed, causes } = continuation
     // The response to an earlier attempt was lost, and has changed the job already.
     if (idempotencyKey && (await host.campaigns([idempotencyKey])).length > 0) return this.#submit(run)
 
@@ -95,7 +95,7 @@ export class Runs {
       throw new AskeeError('job/changed', 'another run has changed the job: join it again')
 
     await this.#vacate(run)
-    const description: Description = { runtime, limits, seed, tasks }
+    const description: Description = { runtime, limits, seed, scriptSeed, tasks }
     const submitted = await this.#submit(run, {
       calls: {
         run: continuation.run,

@@ -26,8 +26,11 @@ const PRIVATE_FOLDERS = ['.git', '.hg', '.svn']
 /** Marks the folder in which the Python package has laid out a function's files. What is private was withheld before that. */
 const FUNCTION_SCRIPT = '.askee/main.py'
 
+/** Matches what the Python package adds to a function's files, except for the files among its items. */
+const OWN_PATH = /^\.askee(?!-items\/)/
+
 /** A file of a shared image. With `bytes`, its `source` is only a unique name, and is not read. */
-export type ImageFile = MountedFile & { readonly bytes?: Uint8Array }
+export type ImageFile = MountedFile & { readonly bytes?: Uint8Array; readonly modified?: number | undefined }
 
 export interface CommonFilesInit {
   /** The files, folders and glob patterns given with `--files`. */
@@ -74,6 +77,8 @@ export class CommonFiles {
   readonly files: readonly MountedFile[]
   /** The user's files, at every path that they have in a task. */
   readonly mounted: readonly MountedFile[]
+  /** The modification time of each of the user's files, by its path in a task. Code has none, and nor have Askee's own files. */
+  readonly times: ReadonlyMap<string, number>
   /** Whether a file or subfolder is excluded when its parent folder is sent. */
   readonly skips: Filter
   /** Whether a local path is a hidden or key-like entry of a sent folder, or lies below one. It accesses no file. */
@@ -153,14 +158,24 @@ export class CommonFiles {
       !init.isFunction &&
       all.reduce((sum, { path, size }) => sum + path.length + size, 0) <=
         (init.inlineBytes ?? MAX_INLINE_FILE_BYTES)
-    this.inline = [
-      ...(isSmall ? all : []).map(({ path, source }) => ({ path, bytes: createInputReader(source)() })),
-      ...piped,
-    ]
     const absolute = (init.absolute ?? [])
       .flatMap((typed) => [...walkFiles(resolve(typed), posix.resolve(typed), emit, this.skips)])
       .filter(({ path, source }) => this.#add(path, source))
     this.files = [...files, ...absolute]
+    const code = new Set(init.code?.map(({ path }) => path))
+    this.times = new Map(
+      [...all, ...absolute]
+        .filter(({ path }) => !code.has(path) && !OWN_PATH.test(path))
+        .map(({ path, source }) => [path, tryStat(source)?.mtimeMs ?? 0]),
+    )
+    this.inline = [
+      ...(isSmall ? all : []).map(({ path, source }) => ({
+        path,
+        bytes: createInputReader(source)(),
+        modified: this.times.get(path),
+      })),
+      ...piped,
+    ]
     this.#shared = [...(isSmall ? [] : all), ...absolute]
     this.#library = init.library ?? []
   }
@@ -247,11 +262,15 @@ export class CommonFiles {
   ): Promise<SharedImageReader | undefined> {
     const files = [...this.#shared, ...this.#library, ...added.filter(({ path }) => !this.has(path))]
     return assembleImage(
-      files.map((file) => (file.source === replaced?.source ? { ...file, ...replaced } : file)),
+      files.map((file) => ({
+        ...file,
+        ...(file.source === replaced?.source && replaced),
+        modified: this.times.get(file.path),
+      })),
     )
   }
 
-  /** Like {@link image}, but with other files as the interpreter's library. */
+  /** Like {@link image}, but without the files' times, and with other files as the interpreter's library. */
   imageWithLibrary(library: readonly ImageFile[]): Promise<SharedImageReader | undefined> {
     return assembleImage([...this.#shared, ...library])
   }
@@ -264,9 +283,9 @@ async function assembleImage(files: readonly ImageFile[]): Promise<SharedImageRe
     throw usageError(`--files names ${files.length} files; a job shares at most ${MAX_SHARED_FILES}`)
   const firsts = new Map(files.map(({ source }, i) => [source, i] as const).reverse())
   const { index, offsets, size } = (await import('@askee/wasi')).computeImageLayout(
-    files.map(({ path, source, size }, i) => {
+    files.map(({ path, source, size, modified }, i) => {
       const first = firsts.get(source) ?? i
-      return first < i ? { path, size, sameAs: first } : { path, size }
+      return { path, size, modified, ...(first < i && { sameAs: first }) }
     }),
   )
   if (size > MAX_SHARED_BYTES) {

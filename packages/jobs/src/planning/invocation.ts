@@ -17,10 +17,14 @@ import {
   type TemplateField,
 } from '../parameters/template.ts'
 import type { ProgramToRun } from '../program/find.ts'
+import { FUNCTION_SCRIPT } from '../python/launcher.ts'
 import type { JobDefinition, ParameterValue } from './combinations.ts'
+import type { TaskConditions } from './conditions.ts'
+import { createOrderIdentifier } from './file-order.ts'
 
 /** Matches a relative path that stays inside its folder, unlike a URL, a fraction such as 1/2, or most scripts. */
 const INNER_PATH = /^(?!\.\.?\/|[\d./]+$)[^\0\\/:*?"<>|]+(?:\/(?!\.\.?(?:\/|$))[^\0\\/:*?"<>|]+)*\/?$/
+const TIMER_START = Date.UTC(2000, 0, 1)
 const OUTPUT_OPTION = /^--?(?:o|[\w-]*out[\w-]*)=?$/
 
 /** The command-line template of a run's tasks, before its placeholders are filled in. */
@@ -37,6 +41,9 @@ export interface TaskCommandBuilderInit {
   readonly returns?: readonly string[] | undefined
   readonly common: CommonFiles
   readonly context: JobContext
+  readonly readsFileTimes?: boolean
+  /** Whether the program gets the time zone in the variable `TZ`. */
+  readonly takesZone?: boolean
 }
 
 export interface TaskCommand {
@@ -71,6 +78,8 @@ export class TaskCommandBuilder {
   readonly name: string
   readonly common: CommonFiles
   readonly parameters: readonly string[]
+  /** Identifies what the program can see of the order of its files' times. Empty if that is nothing. */
+  readonly identifyFileOrder: (files: readonly ProgramFile<unknown>[]) => string
   readonly #init: TaskCommandBuilderInit
   readonly #args: readonly ArgumentTemplate[]
   readonly #env: readonly (readonly [string, ArgumentTemplate])[]
@@ -91,6 +100,7 @@ export class TaskCommandBuilder {
     this.name = init.program.script ?? init.program.args[0] ?? ''
     this.common = init.common
     this.parameters = init.parameters
+    this.identifyFileOrder = init.readsFileTimes ? createOrderIdentifier(init.common.times) : () => ''
     this.#args = init.args.map((word) => parse(init.common.translate(word)))
     this.#env = Object.entries(init.env).map(([name, value]) => [name, parse(init.common.translate(value))])
     this.#results = (init.results ?? []).map(parse)
@@ -257,9 +267,13 @@ export class TaskCommandBuilder {
       `the task ${job.label || relative(root, source ?? '')} (name files that all tasks need with --files)`,
       brought.reduce((sum, { size }) => sum + size, bytes.byteLength),
     )
+    const timeOf = (path: string | null): number | undefined => {
+      const found = path === null ? undefined : tryStat(path)
+      return found?.isFile() ? found.mtimeMs : undefined
+    }
     const own = [
-      ...(isFolder === true ? [] : inputPaths.map((path) => ({ path, bytes }))),
-      ...brought.map(({ path, source: from }) => ({ path, bytes: open(from) })),
+      ...(isFolder === true ? [] : inputPaths.map((path) => ({ path, bytes, modified: timeOf(source) }))),
+      ...brought.map(({ path, source: from }) => ({ path, bytes: open(from), modified: timeOf(from) })),
     ]
     const files = [...new Map([...own, ...common].map((file) => [file.path, file])).values()]
     const { program } = this.#init
@@ -275,6 +289,19 @@ export class TaskCommandBuilder {
         ...(isFolder === true ? own.map((file) => file.bytes) : []),
       ],
     }
+  }
+
+  /** Returns the input as a task gets it. Without conditions, that is the form which the task's key covers. */
+  withConditions<Content>(
+    input: ProgramInput<Content>,
+    conditions: TaskConditions | undefined,
+  ): ProgramInput<Content> {
+    if (conditions === undefined) return input
+    // A function's calls bring their own conditions, and move the clock forward to their date.
+    if (this.#init.program.script === FUNCTION_SCRIPT) return { ...input, date: TIMER_START }
+    const { seed, date, zone } = conditions
+    const env = { ...(this.#init.takesZone && zone !== 'UTC' && { TZ: zone }), ...input.env }
+    return { ...input, env, date, seed: Buffer.from(seed, 'hex') }
   }
 
   /** Warns about each argument that names a local file which is not sent with the task. */
@@ -309,17 +336,30 @@ function parentsOf(path: string): string[] {
 
 /** Returns text that differs between any two combinations of a run's parameters, and does not depend on the others. */
 export function identifyValues({ cells, repeats }: JobDefinition): string {
-  // The keys in output folders depend on this form, since it determines the random seeds.
+  // The keys in output folders depend on this form, since it determines the seed that they cover.
   const repeat = repeats.slice(0, -1).some(Boolean) ? repeats : repeats.at(-1)
   return JSON.stringify([cells.map(({ text }) => text), repeat])
 }
 
-/** Returns the function that encodes a task's input. For a module that is not a WASI program, the input is passed unchanged. */
+/** A task's input, which has been read. */
+export interface ReadInput {
+  /** See {@link TaskCommandBuilder.identifyFileOrder}. */
+  readonly fileOrder: string
+  encode(conditions?: TaskConditions): Uint8Array
+}
+
+/** Returns the function that reads a task's files. For a module that is not a WASI program, the input is passed unchanged. */
 export async function createInputEncoder(
   kind: PreparedTask['kind'],
   invocation: TaskCommandBuilder,
-): Promise<(job: JobDefinition, bytes: Uint8Array, common?: readonly ProgramFile[]) => Uint8Array> {
-  if (kind === 'task') return (_, bytes) => bytes
+): Promise<(job: JobDefinition, bytes: Uint8Array, common?: readonly ProgramFile[]) => ReadInput> {
+  if (kind === 'task') return (_, bytes) => ({ fileOrder: '', encode: () => bytes })
   const { encodeProgramInput } = await import('@askee/wasi')
-  return (job, bytes, common) => encodeProgramInput(invocation.programInput(job, bytes, common))
+  return (job, bytes, common) => {
+    const input = invocation.programInput(job, bytes, common)
+    return {
+      fileOrder: invocation.identifyFileOrder(input.files ?? []),
+      encode: (conditions) => encodeProgramInput(invocation.withConditions(input, conditions)),
+    }
+  }
 }

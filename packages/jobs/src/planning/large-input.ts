@@ -6,16 +6,17 @@ import { createFileChangedError, type InputUploader } from '../campaign/inputs.t
 import { FileContent } from '../inputs/file-content.ts'
 import { tryStat } from '../inputs/files.ts'
 import type { JobDefinition } from './combinations.ts'
+import type { TaskConditions } from './conditions.ts'
 import type { TaskCommandBuilder } from './invocation.ts'
 
 const MIN_BYTES = MIB
 /** A smaller input is sent whole and hashed by the agent, which saves hashing it here. */
 const MIN_STREAMED_BYTES = 16 * MIB
 
-/** The digests of a file and of the task's input that contains it. */
-export interface InputDigests {
+/** The digests of a file, and of the task's input that contains it, in the form that the task's key covers. */
+interface InputDigests {
   readonly sourceDigest: string
-  readonly digest: string
+  readonly keyedDigest: string
 }
 
 type Part = Uint8Array | FileContent
@@ -25,61 +26,70 @@ interface InputLayout {
   readonly source?: Part | undefined
   /** What the seed is a hash of. */
   readonly seedParts: readonly Part[]
-  encode(seed: Uint8Array): readonly Part[]
+  readonly fileOrder: string
+  encode(seed: Uint8Array, conditions?: TaskConditions): readonly Part[]
 }
 
 /** The input of a task whose files stay on disk until they are sent. */
 export class LargeInput {
-  /** The length of the encoded input, which is known without reading a file. */
-  readonly length: number
+  readonly fileOrder: string
   readonly #name: string
   readonly #layout: InputLayout
   #seed: string | undefined
   #digests: InputDigests | undefined
 
-  /** @throws AskeeError `wasi/input` for a misnamed file */
   constructor({ input, label }: JobDefinition, layout: InputLayout) {
+    this.fileOrder = layout.fileOrder
     this.#name = input.path ?? `a file of the task ${label}`
     this.#layout = layout
-    this.length = layout.encode(new Uint8Array(8)).reduce((sum, part) => sum + part.byteLength, 0)
   }
 
-  /** Reads the files to compute both digests, for a task that may not have to be sent. */
+  /**
+   * Returns the length of the encoded input, without reading a file.
+   * @throws AskeeError `wasi/input` for a misnamed file
+   */
+  measure(conditions: TaskConditions | undefined): number {
+    return this.#layout.encode(new Uint8Array(8), conditions).reduce((sum, part) => sum + part.byteLength, 0)
+  }
+
+  /** Reads the files to compute both digests. */
   identify(): InputDigests {
-    this.#digests ??= this.#withSourceDigest(this.#hash(this.#parts()))
+    if (this.#digests !== undefined) return this.#digests
+    const { source } = this.#layout
+    const keyedDigest = this.#hash(this.#parts())
+    this.#digests = { keyedDigest, sourceDigest: source === undefined ? keyedDigest : this.#hash([source]) }
     return this.#digests
   }
 
-  /** @throws AskeeError `cli/usage` if a file has changed since it was planned or last sent */
-  async upload(send: InputUploader): Promise<InputDigests> {
-    const parts = this.#parts()
-    if (this.length >= MIN_STREAMED_BYTES) return this.#stream(parts, send)
-    const digest = await send(parts.map((part) => (part instanceof FileContent ? part.read() : part)))
-    this.#digests ??= this.#withSourceDigest(digest)
-    if (digest !== this.#digests.digest) throw createFileChangedError(this.#name)
-    return this.#digests
+  /** Reads the files to compute the digest of what is sent. */
+  digest(conditions: TaskConditions | undefined): string {
+    return this.#hash(this.#parts(conditions))
   }
 
-  async #stream(parts: readonly Part[], send: InputUploader): Promise<InputDigests> {
-    const digests = this.identify()
+  /**
+   * Sends the input, and returns its digest.
+   * @param known that digest, or empty
+   * @throws AskeeError `cli/usage` if a file has changed since it was planned or last sent
+   */
+  async upload(send: InputUploader, conditions: TaskConditions | undefined, known: string): Promise<string> {
+    const [parts, length] = [this.#parts(conditions), this.measure(conditions)]
+    if (length < MIN_STREAMED_BYTES) {
+      const digest = await send(parts.map((part) => (part instanceof FileContent ? part.read() : part)))
+      if (known !== '' && digest !== known) throw createFileChangedError(this.#name)
+      return digest
+    }
     async function* content(): AsyncGenerator<Uint8Array> {
       for (const part of parts) yield* part instanceof FileContent ? part.stream() : [part]
     }
     // The agent refuses changed content too, but cannot name the file.
-    await send({ digest: digests.digest, length: this.length, content }).finally(() => {
+    return send({ digest: known || this.#hash(parts), length, content }).finally(() => {
       for (const part of parts) if (part instanceof FileContent) part.assertUnchanged()
     })
-    return digests
   }
 
-  #parts(): readonly Part[] {
+  #parts(conditions?: TaskConditions): readonly Part[] {
     this.#seed ??= hashParts(this.#layout.seedParts)
-    return this.#layout.encode(Buffer.from(this.#seed, 'hex'))
-  }
-
-  #withSourceDigest(digest: string): InputDigests {
-    const { source } = this.#layout
-    return { digest, sourceDigest: source === undefined ? digest : this.#hash([source]) }
+    return this.#layout.encode(Buffer.from(this.#seed, 'hex'), conditions)
   }
 
   /** Reuses the seed, which is often the hash of the input file alone. */
@@ -109,13 +119,16 @@ export async function createLargeInputFinder(
       return opened
     }
     const content = isFile ? open(path) : job.input.read()
-    if (kind === 'task') return new LargeInput(job, { seedParts: [content], encode: () => [content] })
+    if (kind === 'task')
+      return new LargeInput(job, { seedParts: [content], fileOrder: '', encode: () => [content] })
     const { seedParts, ...input } = invocation.describeInput(job, content, open)
     if (fileBytes < MIN_BYTES) return undefined
     return new LargeInput(job, {
       source: job.label === '' && !isFolder ? content : undefined,
       seedParts,
-      encode: (seed) => encodeProgramInputParts({ ...input, seed }),
+      fileOrder: invocation.identifyFileOrder(input.files ?? []),
+      encode: (seed, conditions) =>
+        encodeProgramInputParts(invocation.withConditions({ ...input, seed }, conditions)),
     })
   }
 }

@@ -45,7 +45,7 @@ export interface PlannedJob {
   readonly trimShared?: ((omitted?: readonly string[]) => Promise<SharedImageReader | undefined>) | undefined
   /** The packages of the default Python runtime that the tasks are not expected to import. */
   readonly omitted?: readonly string[]
-  /** The image that the tasks' keys cover, if it is not `shared`. It has a script's generation in place of the stand-ins. */
+  /** The image that the tasks' keys cover. It has no file times, and a script's generation in place of the stand-ins. */
   readonly keyedShared?: SharedImageReader | undefined
   /** The files of the installed Python packages that are sent. */
   readonly packages?: readonly MountedFile[]
@@ -115,6 +115,11 @@ export async function planJob(
     returns: options.return,
     common,
     context,
+    // A module names each function that it imports.
+    readsFileTimes: Buffer.from(module.buffer, module.byteOffset, module.byteLength).includes(
+      '_filestat_get',
+    ),
+    takesZone: hasStandIns(started.library),
   })
   invocation.reportMissingFiles(jobs[0] as JobDefinition)
   const isPlain =
@@ -132,7 +137,9 @@ export async function planJob(
     isObserved: isPythonScript || !source.isInterpreter,
     isPythonScript,
     shared: await common.image(undefined, aliases),
-    keyedShared: await createKeyedImage(common, started),
+    keyedShared: await common.imageWithLibrary(
+      replaceStandInsByGeneration(started.library) ?? started.library,
+    ),
     packages: started.packages,
     ...(source.isInterpreter && {
       runtimeBytes: module.byteLength + sizeOf(started.library) - sizeOf(started.packages),
@@ -203,14 +210,6 @@ function sizeOf(files: readonly MountedFile[]): number {
   return new Map(files.map(({ source, size }) => [source, size]))
     .values()
     .reduce((sum, size) => sum + size, 0)
-}
-
-async function createKeyedImage(
-  common: CommonFiles,
-  { library }: ProgramToRun,
-): Promise<SharedImageReader | undefined> {
-  const keyed = replaceStandInsByGeneration(library)
-  return keyed && common.imageWithLibrary(keyed)
 }
 
 function createTrimmer(

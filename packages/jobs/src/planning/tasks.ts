@@ -28,6 +28,7 @@ import { existingResultPaths, findConflictingUserPath, removeOutput } from '../r
 import type { RunRecord, RunRecordEntry } from '../results/record.ts'
 import { setAside } from '../results/set-aside.ts'
 import type { JobDefinition } from './combinations.ts'
+import { ConditionSource, type TaskConditions } from './conditions.ts'
 import { createInputEncoder, identifyValues, type TaskCommandBuilder } from './invocation.ts'
 import { createLargeInputFinder, type LargeInput } from './large-input.ts'
 
@@ -35,6 +36,15 @@ import { createLargeInputFinder, type LargeInput } from './large-input.ts'
 const UNNAMED = 'output'
 /** Each campaign uploads the shared files again, so a job with more of them is not split to start sooner. */
 const MAX_RESENT_SHARED_BYTES = 256 * 1024 * 1024
+
+/** What identifies a task whose input has not been read. */
+const UNREAD = {
+  sourceDigest: '',
+  keyedDigest: '',
+  key: '',
+  isTaskOf: () => false,
+  isVerifiedOtherwise: () => false,
+}
 
 type TaskPlan = Pick<CampaignPlan, 'task' | 'checker' | 'shared' | 'keyedShared'> & {
   readonly options: RunOptions
@@ -45,12 +55,13 @@ type TaskPlan = Pick<CampaignPlan, 'task' | 'checker' | 'shared' | 'keyedShared'
 export type PlannedTask = CampaignInput & {
   readonly job: JobDefinition
   readonly name: string
-  /** The input's path, relative to the output folder. The next four fields are described in {@link RunRecordEntry}. */
+  /** The input's path, relative to the output folder. The next five fields are described in {@link RunRecordEntry}. */
   readonly source: string
   readonly sourceDigest: string
   readonly row?: string | undefined
   readonly insteadOf?: string | undefined
   readonly key: string
+  readonly conditions: RunRecordEntry['conditions']
   /** Whether a record entry has the same program, arguments and input as this task, and at least its verification. */
   readonly isTaskOf: (entry: RunRecordEntry) => boolean
   /** Whether an entry differs from this task only in its verification options. */
@@ -74,23 +85,38 @@ export async function buildPlannedTasks(
   const encode = await createInputEncoder(plan.task.kind, invocation)
   const hash = createKeyHasher(plan)
   const image = plan.shared && (await hashSharedImage(plan.keyedShared ?? plan.shared, emit))
-  const keysOfInput = (digest: string): TaskKeys =>
-    keysOf(image === undefined ? digest : `${digest},${image}`, plan.options, hash)
+  const directory = outputDir && realpathSync(outputDir)
+  const bySource = new Map(record.entries.values().map((entry) => [entry.source, entry]))
+  const conditionSource = new ConditionSource(jobs.length, record.entries.values())
+  /** @param chosen the conditions with which the input has been sent already */
+  const identify = (job: JobDefinition, keyedDigest: string, fileOrder: string, chosen?: TaskConditions) => {
+    const unordered = image === undefined ? keyedDigest : `${keyedDigest},${image}`
+    const input = unordered + fileOrder
+    const keys = keysOf(input, unordered, plan.options, hash)
+    const work = digestOf(Buffer.from(plan.task.source + input)).slice(0, 16)
+    const entry = directory ? bySource.get(relative(directory, namingPathOf(job, directory))) : undefined
+    // Up to release 0.7.0, tasks had no conditions. Such a task is repeated without them, unless it has failed.
+    const hasNone = entry !== undefined && !entry.conditions && !entry.failure && keys.isTaskOf(entry)
+    const conditions = hasNone ? undefined : { ...(chosen ?? conditionSource.resume(entry, work)), work }
+    return { ...keys, keyedDigest, conditions }
+  }
   const findLarge = await createLargeInputFinder(plan.task.kind, invocation)
   const mayDefer = record.entries.size === 0 && (plan.shared?.size ?? 0) <= MAX_RESENT_SHARED_BYTES
   const planLarge = (job: JobDefinition, large: LargeInput) => {
-    const digests = mayDefer ? { sourceDigest: '', digest: '' } : large.identify()
-    const keys = mayDefer
-      ? { key: '', isTaskOf: () => false, isVerifiedOtherwise: () => false }
-      : keysOfInput(digests.digest)
+    const read = (chosen?: TaskConditions) => {
+      const { sourceDigest, keyedDigest } = large.identify()
+      return { sourceDigest, ...identify(job, keyedDigest, large.fileOrder, chosen) }
+    }
+    const identity = mayDefer ? { ...UNREAD, conditions: { ...conditionSource.create(), work: '' } } : read()
+    const { conditions } = identity
     return {
       job,
-      length: large.length,
-      ...digests,
-      ...keys,
+      length: large.measure(conditions),
+      digest: mayDefer ? '' : large.digest(conditions),
+      ...identity,
       async upload(send: InputUploader): Promise<void> {
-        const sent = await large.upload(send)
-        Object.assign(this, sent, keysOfInput(sent.digest))
+        this.digest = await large.upload(send, conditions, this.digest)
+        if (mayDefer) Object.assign(this, read(conditions))
       },
     }
   }
@@ -101,10 +127,12 @@ export async function buildPlannedTasks(
       const large = findLarge(job)
       if (large !== undefined) return planLarge(job, large)
       const source = job.input.read()
-      const bytes = encode(job, source)
+      const input = encode(job, source)
+      const identity = identify(job, digestOf(input.encode()), input.fileOrder)
+      const bytes = input.encode(identity.conditions)
       const [digest, length] = [digestOf(bytes), bytes.byteLength]
       const readAgain = async function* (): AsyncGenerator<Uint8Array> {
-        const again = encode(job, job.input.read())
+        const again = encode(job, job.input.read()).encode(identity.conditions)
         if (digestOf(again) !== digest)
           throw createFileChangedError(job.input.path ?? `a file of the task ${job.label}`)
         yield again
@@ -113,18 +141,17 @@ export async function buildPlannedTasks(
       const content =
         length <= MAX_INLINE_INPUT_BYTES && cachedBytes <= MAX_INLINE_TOTAL_BYTES ? bytes : readAgain
       const isPlain = job.label === '' && job.input.isFolder !== true
-      const sourceDigest = isPlain ? digestOf(source) : digest
-      return { job, sourceDigest, digest, length, content, ...keysOfInput(digest) }
+      const sourceDigest = isPlain ? digestOf(source) : identity.keyedDigest
+      return { job, sourceDigest, digest, length, content, ...identity }
     }),
   )
   migrateTaskKeys(record, tasks, { options: plan.options, invocation, encode, image, hash })
   const hasNarrowIntegers = (entry: RunRecordEntry): boolean =>
     plan.isPythonScript === true && predatesWideIntegers(entry)
-  if (outputDir === undefined) {
+  if (outputDir === undefined || directory === undefined) {
     const names = nameWithoutFolder(jobs)
     return tasks.map((task, i) => ({ ...task, hasNarrowIntegers, source: '', name: names[i] ?? '' }))
   }
-  const directory = realpathSync(outputDir)
   const rowOf = (job: JobDefinition): ResultNamingInput['row'] => {
     if (plan.options.params === undefined) return undefined
     const input = job.input.path
@@ -182,16 +209,20 @@ function createKeyHasher({ task, checker, options }: TaskPlan): KeyHasher {
     )
 }
 
-function keysOf(input: string, options: RunOptions, hash: KeyHasher): TaskKeys {
+/** @param unordered the input without the order of its files, which a task without conditions has not seen */
+function keysOf(input: string, unordered: string, options: RunOptions, hash: KeyHasher): TaskKeys {
   const key = hash(options, input)
+  const hasKey = (entry: RunRecordEntry, verification: Verification): boolean =>
+    entry.key === (verification === options ? key : hash(verification, input)) ||
+    (entry.conditions === undefined && entry.key === hash(verification, unordered))
   // `audited` and `strict` share a key, so only the recorded options show a change to `strict`.
-  const isVerifiedOtherwise = ({ key: recorded, verification }: RunRecordEntry): boolean =>
-    verification !== undefined &&
-    (recorded === key
-      ? options.assurance === 'strict' && verification.assurance !== 'strict'
-      : recorded === hash(verification, input))
+  const isVerifiedOtherwise = (entry: RunRecordEntry): boolean =>
+    entry.verification !== undefined &&
+    (hasKey(entry, options)
+      ? options.assurance === 'strict' && entry.verification.assurance !== 'strict'
+      : hasKey(entry, entry.verification))
   const isTaskOf = (entry: RunRecordEntry): boolean =>
-    isVerifiedOtherwise(entry) ? satisfiesVerification(entry, options) : entry.key === key
+    isVerifiedOtherwise(entry) ? satisfiesVerification(entry, options) : hasKey(entry, options)
   return { key, isTaskOf, isVerifiedOtherwise }
 }
 
@@ -273,9 +304,19 @@ export function reserveResultNames(
   setAside(weakerPaths, outputDir, emit, 'this command asks for stricter verification')
   for (const { name } of known) removeOutput(outputDir, name)
   record.save(
-    tasks.map(({ name, source, sourceDigest, row, insteadOf }) => [
+    tasks.map(({ name, source, sourceDigest, row, insteadOf, conditions }) => [
       name,
-      { source, sourceDigest, row, insteadOf, runtime: RUNTIME_GENERATION, key: '', campaign: '', index: 0 },
+      {
+        source,
+        sourceDigest,
+        row,
+        insteadOf,
+        conditions,
+        runtime: RUNTIME_GENERATION,
+        key: '',
+        campaign: '',
+        index: 0,
+      },
     ]),
   )
 }

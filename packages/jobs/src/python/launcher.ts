@@ -19,11 +19,18 @@ exec(compile(open(__file__, "rb").read(), __file__, "exec"))`
 /** The modules that exist only as stand-ins. `stand_ins/__init__.py` has the same list. */
 export const ADDED_MODULES = ['fcntl', 'grp', 'pwd', 'readline', 'resource', 'syslog', 'termios']
 /** The script that runs the Python package's functions. It brings its own copy of the stand-ins. */
-const FUNCTION_SCRIPT = '.askee/main.py'
+export const FUNCTION_SCRIPT = '.askee/main.py'
 const FOLDER = '/usr/share/askee'
 const PACKAGE = '_askee_stand_ins'
 /** The modules that observe a script. A task has them in the package of the stand-ins. */
-const OBSERVER_FILES = ['callers.py', 'observation.py', 'paths.py', 'replacements.py', 'script.py']
+const OBSERVER_FILES = [
+  'callers.py',
+  'observation.py',
+  'paths.py',
+  'replacements.py',
+  'script.py',
+  'time_zone.py',
+]
 /** Where `_guest/script.py` looks for the aliases of absolute paths. */
 export const ALIASES_FILE = `${FOLDER}/aliases`
 const INSTALL = `import sys

@@ -9,6 +9,7 @@ import { createUnreadableFileError, usageError } from '../errors.ts'
 import { type JobContext, note } from '../events.ts'
 import { listFolder, tryStat } from '../inputs/files.ts'
 import { type MountedFile, walkFiles } from '../inputs/task-paths.ts'
+import { findTimeZone } from '../planning/conditions.ts'
 import { digestOfCode } from '../program/converted.ts'
 import { listZipEntries, readZipEntry } from './archive.ts'
 import { deriveRuntime } from './edits.ts'
@@ -147,6 +148,7 @@ export async function describeRuntime(runtime: InterpreterRuntime): Promise<obje
     path,
     args,
     env,
+    zone: findTimeZone(),
     bytecode: await readBytecodeVersion(runtime),
     snapshots,
     omittable,

@@ -26,7 +26,7 @@ interface Run {
 /** Gives today's key to each entry that release 0.1.0 or an earlier one wrote for one of these tasks. */
 export function migrateTaskKeys(
   record: RunRecord,
-  tasks: readonly { job: JobDefinition; digest: string; key: string }[],
+  tasks: readonly { job: JobDefinition; keyedDigest: string; key: string }[],
   run: Run,
 ): void {
   const { options, invocation, encode, image, hash } = run
@@ -46,12 +46,13 @@ export function migrateTaskKeys(
   const newKeys = new Map<string, string>()
   // Unmatched entries stay, so without this each run would hash all inputs again.
   const recordedKeys = new Set(record.entries.values().map(({ key }) => key))
-  for (const { job, digest, key } of tasks) {
+  for (const { job, keyedDigest, key } of tasks) {
     if (recordedKeys.has(key)) continue
-    const inputs = [withImage(digest)]
-    if (inlineFiles !== undefined) inputs.push(digestOf(encode(job, job.input.read(), inlineFiles)))
+    const inputs = [withImage(keyedDigest)]
+    if (inlineFiles !== undefined) inputs.push(digestOf(encode(job, job.input.read(), inlineFiles).encode()))
     const repeat = repeatOf(job)
-    if (repeat > 0) inputs.push(withImage(digestOf(encode({ ...job, repeats: [repeat] }, job.input.read()))))
+    if (repeat > 0)
+      inputs.push(withImage(digestOf(encode({ ...job, repeats: [repeat] }, job.input.read()).encode())))
     for (const input of inputs) for (const suffix of suffixes) newKeys.set(hash(options, input + suffix), key)
   }
   record.save(

@@ -23,6 +23,10 @@ const entrySchema = z.object({
   insteadOf: z.string().optional(),
   /** The digest of everything that determines the result: the program, its input and the verification options. */
   key: z.string(),
+  /** The task's seed, start date and time zone, and the digest of the program and input for which they were chosen. */
+  conditions: z
+    .object({ work: z.string(), seed: z.hex().length(16), date: z.number().nonnegative(), zone: z.string() })
+    .optional(),
   /** The verification options in `key`. */
   verification: z.object({ f: z.number(), engines: z.string(), assurance: z.string() }).optional(),
   /** The highest `--f` that the result satisfies. */

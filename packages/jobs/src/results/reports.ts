@@ -12,7 +12,6 @@ import { UnsentPaths } from './unsent-paths.ts'
 const MAX_LISTED = 10
 /** A task reports no more paths of each kind. */
 const MAX_REPORTED_PATHS = 100
-const SIMULATED_DATE = "a task's clock is simulated, and starts on 1 January 2000"
 
 export interface Observation {
   readonly report?: TaskReport | undefined
@@ -28,7 +27,7 @@ export function observeStored({ report, files = [] }: NonNullable<RunRecordEntry
   return { report, created: files.map(([path]) => path) }
 }
 
-interface Findings extends Pick<TaskReport, 'readDate'> {
+interface Findings {
   /** The task's name, escaped. */
   readonly name: string
   /** Describes its use of a sent file by a name that this computer does not have. */
@@ -53,7 +52,7 @@ export class TaskReports {
 
   /** Returns why a task's successful result must be rejected, if it must. A later report replaces this one. */
   judge(task: JobDefinition, resultName: string, { report = {}, created }: Observation): string | undefined {
-    const { readDate, left = [], missed = [], listed = [], moved = [], variables = [] } = report
+    const { left = [], missed = [], listed = [], moved = [], variables = [] } = report
     // A job from the window must not reveal which files exist on the agent's computer.
     const mayTest = this.#job.options.isStaging !== true
     const isTested = mayTest && missed.length + listed.length + moved.length + variables.length > 0
@@ -66,7 +65,6 @@ export class TaskReports {
     this.#findings.set(task, {
       name: this.#nameOf(resultName),
       alias: paths?.findAlias(moved),
-      readDate,
       missed: missed[0],
       left: left[0],
       isTruncated:
@@ -84,27 +82,15 @@ export class TaskReports {
     this.#job.context.emit(note('missing-file', `${this.#nameOf(resultName)} ${text}`))
   }
 
-  /** Whether a report has caused a warning that results may be wrong. */
-  get hasWarnings(): boolean {
-    const hasReadDate = this.#findings.values().some(({ readDate }) => readDate === 'yes')
-    return hasReadDate && this.#job.source.isInterpreter
-  }
-
   /** Whether all paths that the task missed are known. */
   isChecked(task: JobDefinition): boolean {
     const findings = this.#findings.get(task)
     return this.#job.isObserved === true && findings !== undefined && !findings.isTruncated
   }
 
-  /** Returns what the task is known to have done that may explain a difference from its native run. */
-  describe(task: JobDefinition): string[] {
-    const { readDate } = this.#findings.get(task) ?? {}
-    return readDate === 'yes' ? [`the task read the date, but ${SIMULATED_DATE}`] : []
-  }
-
   /** Emits each kind of finding once, with the number of its tasks. */
   conclude(): void {
-    const { context, options, source } = this.#job
+    const { context, options } = this.#job
     const emitOnce = (
       isWanted: (findings: Findings) => unknown,
       describe: (tasks: string, first: Findings) => JobNotice,
@@ -131,23 +117,6 @@ export class TaskReports {
         note(
           'missing-file',
           `${tasks} missed or listed too many paths to check them all for files that were not sent`,
-        ),
-    )
-    emitOnce(
-      ({ readDate }) => readDate === 'yes',
-      // In a compiled program, the language's runtime may have read the date for itself.
-      (tasks) =>
-        (source.isInterpreter ? warning : note)(
-          'read-date',
-          `${tasks} read the date, but ${SIMULATED_DATE}. If a result depends on the date, pass it as an argument. Durations mean nothing, and a seed from the time is the same in all tasks`,
-        ),
-    )
-    emitOnce(
-      ({ readDate }) => readDate === 'possibly',
-      (tasks) =>
-        note(
-          'read-date',
-          `compiled code in ${tasks} read a clock, which was either a timer of SciPy or the date, as in np.datetime64("today"). Note that ${SIMULATED_DATE}`,
         ),
     )
     emitOnce(

@@ -16,6 +16,7 @@ import { usageError } from '../errors.ts'
 import { type Emit, type JobContext, type JobNotice, note, warning, withProgress } from '../events.ts'
 import { phrase, withFlags } from '../phrase.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
+import { ConditionSource } from '../planning/conditions.ts'
 import { createInputEncoder, type TaskCommandBuilder } from '../planning/invocation.ts'
 import {
   buildPlannedTasks,
@@ -106,6 +107,7 @@ export async function runLocally(
   const first = wanted === undefined ? 0 : findTask(tasks, wanted)
   const chosen = all === true ? jobs : jobs.slice(first, first + 1)
   const encode = await createInputEncoder(plan.task.kind, invocation)
+  const conditionSource = new ConditionSource(chosen.length)
   const executeTask = await createTaskRunner(plan, emit)
   const outcomes: ResultsTableRow['entry'][] = tasks.map((task) =>
     findVerifiedEntry(task, record, outputDir ?? ''),
@@ -132,7 +134,8 @@ export async function runLocally(
       const i = first + offset
       const isKept = verified[i] === true
       const named = isKept ? undefined : tasks[i]
-      const input = encode(job, job.input.read())
+      const conditions = tasks[i] === undefined ? conditionSource.create() : tasks[i].conditions
+      const input = encode(job, job.input.read()).encode(conditions)
       // The entry matches no task, so a verified result replaces this one.
       if (named !== undefined) reserveResultNames([named], record, outputDir, emit)
       const executed = await executeTask(executor, input)

@@ -416,9 +416,9 @@ class MeshRun {
     const entries = (
       state: Pick<RunRecordEntry, 'campaign' | 'idempotencyKey'>,
     ): [string, RunRecordEntry][] =>
-      tasks.map(({ name, source, sourceDigest, row, insteadOf, key }, index) => [
+      tasks.map(({ name, source, sourceDigest, row, insteadOf, key, conditions }, index) => [
         name,
-        { source, sourceDigest, row, insteadOf, key, index, ...common, ...state },
+        { source, sourceDigest, row, insteadOf, key, conditions, index, ...common, ...state },
       ])
     const beforeSubmit = (): void => {
       assertUnchanged()

@@ -8,7 +8,7 @@ import type {
   RunSubmission,
   SubmittedRunView,
 } from '@askee/client'
-import { AskeeError, getOrInsert, systemTimers } from '@askee/core'
+import { AskeeError, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { formatDuration, parseDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import type { PreparedTask, ProgramFile } from '@askee/wasi'
@@ -33,6 +33,7 @@ import { createDuplicatePathError } from '../inputs/task-paths.ts'
 import type { CampaignOptions } from '../options.ts'
 import { parseRunOptions } from '../parse-options.ts'
 import { option, phrase, withFlags } from '../phrase.ts'
+import { spreadDates } from '../planning/conditions.ts'
 
 /** How many inputs are encoded before the agent's other work gets a turn. */
 const INPUTS_PER_TURN = 500
@@ -170,12 +171,24 @@ async function encodeInputs(
   const { encodeProgramInputParts } = await import('@askee/wasi')
   const read = async (content: Task['stdin']): Promise<Uint8Array> =>
     typeof content === 'string' ? readBlock(content) : Buffer.from(content?.base64 ?? '', 'base64')
-  const readFiles = (files: Task['files'] = {}): Promise<ProgramFile[]> =>
-    Promise.all(Object.entries(files).map(async ([path, content]) => ({ path, bytes: await read(content) })))
-  const common = await readFiles(run.files)
-  const seeds = new Map<Task, Uint8Array>()
-  const encode = async (task: Task): Promise<Uint8Array[]> => {
-    const [args, stdin, own] = [task.args ?? run.args, await read(task.stdin), await readFiles(task.files)]
+  const readFiles = (files: Task['files'] = {}, times: Task['modified'] = {}): Promise<ProgramFile[]> =>
+    Promise.all(
+      Object.entries(files).map(async ([path, content]) => ({
+        path,
+        bytes: await read(content),
+        modified: times[path],
+      })),
+    )
+  const common = await readFiles(run.files, run.modified)
+  // A repeated submission has the same key, and must have the same inputs.
+  const entropy = run.idempotencyKey ?? systemRandom.bytes(32)
+  const dateOf = spreadDates(run.date ?? systemClock.now(), run.tasks.length)
+  const encode = async (task: Task, index: number): Promise<Uint8Array[]> => {
+    const [args, stdin, own] = [
+      task.args ?? run.args,
+      await read(task.stdin),
+      await readFiles(task.files, task.modified),
+    ]
     const files = [...own, ...common]
     if (kind === 'task') {
       if (args.length <= 1 && files.length === 0) return [stdin]
@@ -183,18 +196,17 @@ async function encodeInputs(
     }
     const clash = own.find(({ path }) => Object.hasOwn(run.files ?? {}, path))
     if (clash !== undefined) throw createDuplicatePathError(clash.path)
-    const seed = getOrInsert(seeds, task, () =>
+    const seed =
       task.seed === undefined
-        ? own.reduce((hash, { bytes }) => hash.update(bytes), createHash('sha256').update(stdin)).digest()
-        : Buffer.from(task.seed, 'hex'),
-    )
-    return encodeProgramInputParts({ args, env: run.env ?? {}, stdin, files, seed })
+        ? createHash('sha256').update(entropy).update(`/${index}`).digest()
+        : Buffer.from(task.seed, 'hex')
+    return encodeProgramInputParts({ args, env: run.env ?? {}, stdin, files, seed, date: dateOf(index) })
   }
   const inputs: CampaignInput[] = []
   let totalBytes = 0
   for (const [i, task] of run.tasks.entries()) {
     if ((i + 1) % INPUTS_PER_TURN === 0) await systemTimers.sleep(0)
-    const parts = await encode(task)
+    const parts = await encode(task, i)
     const length = parts.reduce((sum, part) => sum + part.byteLength, 0)
     assertInputSize(`input ${i}`, length)
     totalBytes += length
@@ -203,7 +215,7 @@ async function encodeInputs(
       digest: '',
       length,
       async upload(send: InputUploader): Promise<void> {
-        this.digest = await send(await encode(task))
+        this.digest = await send(await encode(task, i))
       },
     }
     inputs.push(totalBytes <= MAX_INLINE_TOTAL_BYTES ? inputFromBytes(Buffer.concat(parts)) : deferred)

@@ -27,6 +27,7 @@ import askee
 import askee.joblib
 
 LOCAL = {"local": True, "compare_seconds": 600}
+SAME_SEED = {"idempotency_key": "k"}
 
 
 class Sandbox(unittest.TestCase):
@@ -48,7 +49,7 @@ class Sandbox(unittest.TestCase):
                     file.write(str(item))
             return numpy.random.rand(), numpy.random.default_rng().random(), numpy.random.RandomState().rand()
 
-        whole, parts = (askee.map(draw, range(3), batch_size=size, **LOCAL) for size in (3, 2))
+        whole, parts = (askee.map(draw, range(3), batch_size=size, **LOCAL, **SAME_SEED) for size in (3, 2))
         self.assertEqual(whole.values(), parts.values())
         self.assertEqual(np.unique(whole.values()).size, 9)
         self.assertEqual([one.files for one in whole], [{"work/out": text} for text in (b"0", b"1", b"2")])
@@ -56,8 +57,8 @@ class Sandbox(unittest.TestCase):
 
     def test_each_item_has_its_own_start_time_and_process_id(self):
         def start(item):
-            found = time.time_ns(), os.getpid()
-            time.sleep(item % 2)
+            found = int(time.time()), os.getpid()
+            time.sleep(item % 2 / 100)
             return found
 
         times, pids = zip(*askee.map(start, range(6), batch_size=3, local=True, compare="off").values())
@@ -74,7 +75,9 @@ class Sandbox(unittest.TestCase):
             return is_preloaded, numbers, list({"a", "b", "c"})
 
         fast, slow = (
-            next(askee.map(draw, [0, 1], batch_size=1, snapshot=wanted, local=True, compare="off"))
+            next(
+                askee.map(draw, [0, 1], batch_size=1, snapshot=wanted, local=True, compare="off", **SAME_SEED)
+            )
             for wanted in (True, False)
         )
         self.assertEqual((fast.value[0], slow.value[0]), (True, False))

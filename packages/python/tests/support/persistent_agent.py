@@ -89,6 +89,7 @@ def route(segments, body):
             return {
                 "type": "joined",
                 "view": view,
+                "seed": body["seed"],
                 "seen": 0,
                 "hasEarlier": False,
                 "reused": reused,

@@ -99,6 +99,12 @@ int main(int argc, char **argv) {
     else if (!strcmp(*word, "count")) printf("%d\n", list(*++word, 0));
     else if (!strcmp(*word, "exists")) printf("%d\n", access(*++word, F_OK) == 0);
     else if (!strcmp(*word, "date")) printf("%lld\n", (long long)time(NULL));
+    else if (!strcmp(*word, "modified")) {
+      struct stat about;
+      assert(stat(*++word, &about) == 0);
+      printf("%lld\n", (long long)about.st_mtime);
+    } else if (!strcmp(*word, "sleep-until"))
+      assert(clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, &(struct timespec){atoll(*++word)}, NULL) == 0);
     else if (!strcmp(*word, "timer")) assert(clock_gettime(CLOCK_MONOTONIC, &(struct timespec){0}) == 0);
     else if (!strcmp(*word, "put")) put(*++word, "new");
     else if (!strcmp(*word, "rename")) assert(rename(word[1], word[2]) == 0), word += 2;

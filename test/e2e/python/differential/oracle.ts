@@ -48,7 +48,6 @@ const AGREEMENT = /none differed|no difference/
 /** Finds the path in "looked for 'a.csv'", in "listed data, but data/b.csv", and in Python's own error. */
 const LACKING_PATH = /(?:looked for (?:the folder )?|, but |No such file or directory: )'?([^'\s,]+)/g
 const INTRUDING_PATH = /\bfrom '?([^'\s,]*[^'\s,.])/g
-/** The sandbox's clock starts a millisecond later for each item. */
 const CLOCK_TOLERANCE_SECONDS = 0.05
 
 export function judgeRun(scenario: Scenario, run: Run, seen: Observation): Violation[] {
@@ -102,7 +101,7 @@ function judgeItem(scenario: Scenario, run: Run, seen: Observation, position: nu
   const item = run.items[position] as number
   const delivered = seen.delivered[position] as Outcome
   const native = seen.native[position] as Outcome
-  const differences = listDifferences(scenario.parts, delivered, native, seen)
+  const differences = listDifferences(scenario.parts, delivered, native, listDates(scenario, seen))
   if (differences.length === 0) return []
 
   const detail = `item ${item} gives ${JSON.stringify(delivered)}, but natively ${JSON.stringify(native)}`
@@ -128,19 +127,26 @@ function judgeItem(scenario: Scenario, run: Run, seen: Observation, position: nu
   return violations
 }
 
+/** Returns the range of the dates that a task may read. Each item starts a second after the last. */
+function listDates({ form, runs }: Scenario, { startedAt, endedAt }: Observation): [number, number] {
+  const itemCount = runs.reduce((sum, { items }) => sum + items.length, 0)
+  // A script's task keeps the date of the run that first sent it, which came after this process began.
+  return [form === 'script' ? performance.timeOrigin / 1000 : startedAt, endedAt + itemCount]
+}
+
 /** Returns the parts whose values differ. Undefined stands for a failure on one side, or for different failures. */
 function listDifferences(
   parts: readonly Part[],
   delivered: Outcome,
   native: Outcome,
-  { startedAt, endedAt }: Observation,
+  [earliest, latest]: readonly [number, number],
 ): (Part | undefined)[] {
   if (delivered.parts === undefined || native.parts === undefined) {
     const [ours, theirs] = [delivered, native].map(({ error }) => /\w+Error\b/.exec(error ?? '')?.[0])
     return ours !== undefined && ours === theirs ? [] : [undefined]
   }
   const isPresent = (seconds: number) =>
-    seconds > startedAt - CLOCK_TOLERANCE_SECONDS && seconds < endedAt + CLOCK_TOLERANCE_SECONDS
+    seconds > earliest - CLOCK_TOLERANCE_SECONDS && seconds < latest + CLOCK_TOLERANCE_SECONDS
   return parts.filter((part, at) => {
     const value = delivered.parts?.[at]
     if (part.kind === 'clock' && isPresent(Number(value))) return false
@@ -196,9 +202,6 @@ function listItemCauses({ form, parts }: Scenario, run: Run, item: number): Caus
         isNamedBy: (text) => text.includes(className) && text.includes('not data'),
       })
   }
-  // A script's clock starts in the year 2000, and a function's at the time of submission.
-  if (form === 'script' && called.some(({ kind }) => kind === 'clock'))
-    causes.push({ description: 'the date', isNamedBy: (message) => /\b(date|clock)\b/.test(message) })
   return causes
 }
 

@@ -1,7 +1,6 @@
 /** Finds the reasons why the results that `askee results` fetches may be wrong, although the volunteers agree on them. */
 import { type ConfidenceView, qualifyConfidence } from '@askee/client'
 import { mergeJobConfidence } from '@askee/jobs'
-import { formatCount } from '../../terminal/count.ts'
 import { escapeTerminalText } from '../../terminal/output.ts'
 import type { EndedPart, ResultRow } from './job-results.ts'
 
@@ -44,8 +43,5 @@ function listWarnings(parts: readonly EndedPart[]): string[] {
       `tasks looked in vain for ${missed.slice(0, MAX_LISTED).join(', ')}${more}. Whether you have such a file and did not send it was not checked. To check that, repeat the command or script that sent the job`,
     )
   }
-  const dated = parts.flatMap(reportsOf).filter(({ readDate }) => readDate === 'yes')
-  if (dated.length > 0)
-    lines.push(`${formatCount(dated.length, 'task')} read the simulated date, which starts on 1 January 2000`)
   return lines.map(escapeTerminalText)
 }

@@ -78,6 +78,7 @@ class Joined(TypedDict):
 
     type: Literal["joined"]
     view: RunView
+    seed: str
     seen: int
     hasEarlier: bool
     reused: list[ReusedCampaign]
@@ -197,6 +198,7 @@ class RuntimeDescription(TypedDict):
     packages: dict[str, str]
     snapshots: NotRequired[str]
     sampling: Sampling
+    zone: str
     omittable: NotRequired[OmittablePackages]
     limits: LimitsTable
     build: str

@@ -28,7 +28,7 @@ from .group_campaigns import GroupCampaigns
 from .history import remember
 from .job import Job
 from .positions import Positions
-from .preparation import Prepared, create_shipment, identify_group, prepare, start_sample
+from .preparation import Prepared, apply_seed, create_shipment, identify_group, prepare, start_sample
 from .progress import Progress
 from .rejections import mark_checked, store_rejections, with_origins
 from .runtime import Runtime, find_runtime
@@ -79,10 +79,11 @@ class Calls:
 
         prepared, batches = prepare(items, job, submitter, runtime, files, self._shipment)
         self._rounds.prepared = prepared
-        unsent = list(self._items)
+        unsent, packed_seed = list(self._items), self._shipment.seed
         if self._campaigns is not None and job.continuation.applies(len(items)):
             unsent = self._campaigns.join(identify_group(items, prepared.tasks))
-        if len(unsent) == len(items):
+            apply_seed(self._shipment, items, job)
+        if len(unsent) == len(items) and self._shipment.seed == packed_seed:
             self._rounds.send(batches, splits=0, is_merged=prepared.is_merged)
         else:
             self._send_items(unsent)

@@ -161,6 +161,7 @@ class Executor(concurrent.futures.Executor):
             is_callback = threading.current_thread().name == _THREAD_NAME
             if not is_callback:
                 self._update_settings()
+            self._job.draw_seeds()
             starts_group = not self._inbox.is_gathering
             # To compare results, some calls also run natively in a fork: a copy of this process, with the
             # script's current state. The first call of a group carries the fork for the whole group.

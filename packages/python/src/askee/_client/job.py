@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from .._campaign import Result
 from .._shipping.files import named_paths
+from .._shipping.seeds import draw_seeds
 from .comparison.sampling import Comparison
 from .remote_exceptions import printable
 from .request import Options, Submitter
@@ -33,8 +34,6 @@ class Job:
         #: Sends the calls with their keys, so that the agent can continue the job.
         self.continuation = Continuation(options, is_whole_job)
         self.comparison = Comparison(options)
-        #: The random seed of all calls. None until `preparation.py` derives it from the job's first group.
-        self.seed: int | None = None
         #: The registry in which the module `warnings` records the warnings that it has shown.
         self.warned: dict[object, object] = {}
         #: For each state of a random generator, the index of the first call that drew from it.
@@ -49,6 +48,11 @@ class Job:
     def id(self) -> str | None:
         """The id of the first campaign, which stands for all of them in the queue."""
         return self.continuation.id
+
+    def draw_seeds(self) -> None:
+        """Gives the job its seeds, once. The submitting thread calls it, before it draws further numbers."""
+        if self.continuation.seeds is None:
+            self.continuation.seeds = draw_seeds(self.options.idempotency_key)
 
     def create_submitter(self) -> Submitter:
         """Returns a submitter for one group of calls. Reuses the last submitter's plan while it is recent."""

@@ -6,13 +6,15 @@ digests for resuming, and `start_sample` starts the comparison with a native run
 """
 
 import math
+import os
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from types import ModuleType
 from typing import cast
 
-from .._shipping.files import Files
+from .._guest.random import SEED_PARTS, join_seeds
+from .._shipping.files import Files, modification_times, order_by_time
 from .._shipping.modules import Modules
 from .._shipping.settings import Settings
 from .._shipping.shipment import Shipment
@@ -82,7 +84,9 @@ def prepare(
     :param shipment: gets the job's seed, and collects what the calls need
     :raises AskeeError: if a call cannot be sent
     """
-    _seed(shipment, items, job)
+    apply_seed(shipment, items, job)
+    shipment.zone = os.environ.get("TZ") or runtime.zone
+    shipment.spread_start_times(items[-1].index - items[0].index + 1)
     code, variables = shipment.identify(items[0].call)
     history = history_of(code)
 
@@ -130,11 +134,12 @@ def identify_group(items: Sequence[Item], tasks: Tasks) -> Group:
     paths = [file for file in files.values() if isinstance(file, Path)]
     return Group(
         digests=item_digests,
-        context=digest_of(setup, digest_files(files)),
+        context=digest_of(
+            setup, digest_files(files), order_by_time(modification_times(files)), shipment.zone
+        ),
         sources=[*paths, *shipment.item_files],
         function=digests.of_shared(items[0].function).hex(),
         runtime=digest_runtime(tasks.runtime),
-        seed=shipment.seed,
         reads_clock=shipment.modules.reads_clock,
     )
 
@@ -161,13 +166,13 @@ def _module_name(module: ModuleType | str) -> str:
     return cast(str, getattr(module, "__name__", module))
 
 
-def _seed(shipment: Shipment, items: Sequence[Item], job: Job) -> None:
-    """Gives the shipment the job's seed, which the job's first group determines."""
-    if job.seed is None:
-        # Only an executor's first call counts, because its groups depend on the timing of the calls.
-        seeding = items if job.is_whole_job else items[:1]
-        job.seed = shipment.derive_seed([item.call for item in seeding])
-    shipment.seed = job.seed
+def apply_seed(shipment: Shipment, items: Sequence[Item], job: Job) -> None:
+    """Gives the shipment the job's present seed."""
+    seeds = job.continuation.seeds
+    shipment.seed = seeds.job if seeds else 0
+    if job.options.idempotency_key is not None:
+        # Other work with the same key is another job.
+        shipment.seed ^= join_seeds([shipment.derive_seed([item.call for item in items])] * SEED_PARTS)
 
 
 def _may_merge(job: Job, history: History) -> bool:

@@ -7,6 +7,7 @@ that earlier runs of the script have left, and then those of the inputs that thi
 
 import collections
 import os
+import time
 import warnings
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -17,7 +18,7 @@ from .._agent import local_path
 from .._campaign import Campaign, Result
 from .._errors import AskeeError, escape_controls
 from .._inputs import Input, read_common, read_file, read_input, same_name_error
-from .._shipping.files import state_of
+from .._shipping.files import modification_times, order_by_time, state_of
 from .group_campaigns import GroupCampaigns
 from .positions import Positions
 from .progress import Progress
@@ -47,6 +48,9 @@ class ProgramResults(Campaign):
         self._common = read_common(options.files)
         self._unsent_paths = UnsentPaths(options.files, options.absent, is_program=True)
         self._has_reported_paths = False
+        self._common_times = modification_times({Path(one).name: local_path(one) for one in options.files})
+        #: A submission that is repeated must have the same inputs.
+        self._date = time.time() * 1000
         self._words = words
         self._placeholder = placeholder
         _check_count(len(inputs), submitter.plan["maxTasks"])
@@ -74,8 +78,15 @@ class ProgramResults(Campaign):
         # A pipe can be read only once.
         if not self._continuation.applies() or not all(path.is_file() for path in sources):
             return None
+        # A module names each function that it imports.
+        reads_times = b"_filestat_get" in self._module
+
+        def order_of(given: Input) -> list[tuple[str, int]]:
+            times = self._common_times | self._own_times(given)
+            return order_by_time(times) if reads_times and len(times) > 1 else []
+
         digests = {
-            position: digest_of(self._file_name(one), state_of(read_input(one)))
+            position: digest_of(self._file_name(one), state_of(read_input(one)), *order_of(one))
             for position, one in enumerate(self._inputs)
         }
         common = [(path, state_of(content)) for path, content in self._common.items()]
@@ -88,6 +99,12 @@ class ProgramResults(Campaign):
             return None
         return "input" if isinstance(given, (str, bytes)) else Path(given).name
 
+    def _own_times(self, given: Input) -> dict[str, float]:
+        file = self._file_name(given)
+        if file is None or isinstance(given, (str, bytes)):
+            return {}
+        return modification_times({file: local_path(given)})
+
     def _send(self, positions: list[int]) -> None:
         self._campaigns.send(positions, self._post)
         self.id = cast(str, self._continuation.id)
@@ -96,7 +113,9 @@ class ProgramResults(Campaign):
         submitter = self._campaigns.submitter
         fields, tasks = self._upload(submitter, positions)
         placed = [([position], task) for position, task in zip(positions, tasks)]
-        submitted = self._campaigns.submit([fields, placed], fields, placed)
+        # The times are no part of the work, which an idempotency key identifies in every process.
+        work = [{**one, "date": None, "modified": None} for one in (fields, *tasks)]
+        submitted = self._campaigns.submit([work, positions], fields, placed)
         for text in submitted["warnings"]:
             warnings.warn(
                 escape_controls(f"{self._name}: {text}"), skip_file_prefixes=(_PACKAGE_FOLDER,), stacklevel=2
@@ -113,7 +132,8 @@ class ProgramResults(Campaign):
         files = {path: submitter.content(content) for path, content in self._common.items()}
         tasks = [self._describe_task(submitter, self._inputs[position]) for position in positions]
         program = submitter.upload(self._module)
-        return {"program": program, "args": [self._name, *self._words], "files": files}, tasks
+        times = {"date": self._date, "modified": self._common_times}
+        return {"program": program, "args": [self._name, *self._words], "files": files, **times}, tasks
 
     def _describe_task(self, submitter: Submitter, given: Input) -> dict[str, object]:
         content, file = submitter.content(read_input(given)), self._file_name(given)
@@ -122,7 +142,7 @@ class ProgramResults(Campaign):
         if file in self._common:
             raise same_name_error(file)
         words = [word.replace(self._placeholder, file) for word in self._words]
-        return {"args": [self._name, *words], "files": {file: content}}
+        return {"args": [self._name, *words], "files": {file: content}, "modified": self._own_times(given)}
 
     def _follow(self) -> Iterator[Result]:
         """Yields the remaining results. After an interruption, `Campaign.next_update` calls it again."""

@@ -24,6 +24,7 @@ class Results(Iterator[Result], Queued):
 
     def __init__(self, items: Sequence[Item], options: Options) -> None:
         self._job = Job(options, is_whole_job=True)
+        self._job.draw_seeds()
         # This sends the calls, or raises `AskeeError`.
         self._calls = Calls(items, self._job)
         self._progress = Progress(len(items), options.progress)

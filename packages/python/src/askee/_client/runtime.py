@@ -80,6 +80,8 @@ class Runtime:
     build: str | None = None
     #: The four bytes that identify the version of its bytecode, in hexadecimal; None if they are not known.
     bytecode: str | None = None
+    #: This computer's time zone, as a value of the variable `TZ`.
+    zone: str = "UTC"
 
     def has(self, module: str) -> bool:
         """Whether a task can import this top-level module."""
@@ -189,6 +191,7 @@ def _load_runtime(path: str | None) -> Runtime:
         limits=description["limits"],
         build=description["build"],
         bytecode=description.get("bytecode"),
+        zone=description["zone"],
     )
 
 

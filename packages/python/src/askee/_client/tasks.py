@@ -15,7 +15,13 @@ from .._errors import AskeeError
 from .._guest import codec
 from .._guest.wire import ALIASES_FILE, CALL_RAISED
 from .._inputs import read_input
-from .._shipping.files import Files, absolute_aliases, aliases_beside_modules
+from .._shipping.files import (
+    Files,
+    absolute_aliases,
+    aliases_beside_modules,
+    modification_times,
+    order_by_time,
+)
 from .._shipping.shipment import Parcel, Shipment
 from .api import Submission
 from .batches import Batch, shared_values
@@ -29,6 +35,8 @@ from .tailoring import store_options, unlikely_packages, unreachable_packages
 
 #: The prefixes of the error codes that occur if the agent has dropped the runtime since it was stored.
 _DROPPED_RUNTIME_ERRORS = ("blocks/", "compute/", "control/unknown-block")
+#: 1 January 2000.
+_TIMER_START_MS = 946_684_800_000
 
 
 @dataclass(frozen=True)
@@ -136,6 +144,8 @@ class Tasks:
             "label": f"{function_name}()",
             "args": [*self.runtime.args, SCRIPT],
             "env": self.runtime.env,
+            # Each call moves the clock forward to its own start.
+            "date": _TIMER_START_MS,
         }
         return fields, [
             self._describe_task(submitter, one.parcel, contents.shared) for one in contents.batches
@@ -143,18 +153,20 @@ class Tasks:
 
     def _describe_task(self, submitter: Submitter, parcel: Parcel, shared: Files) -> dict[str, object]:
         """Returns a task as a submission lists it, and uploads its large inputs."""
-        own_files = {
-            name: submitter.content(read_input(self.shipment.values[name]))
-            for name in sorted(parcel.values)
-            if name not in shared
+        own = {name: self.shipment.values[name] for name in sorted(parcel.values) if name not in shared}
+        return {
+            "stdin": submitter.content(parcel.pickled),
+            "files": {name: submitter.content(read_input(source)) for name, source in own.items()},
+            "modified": modification_times(own),
         }
-        return {"stdin": submitter.content(parcel.pickled), "files": own_files}
 
     def _identify_program(self, contents: _Contents) -> str:
         """Returns a digest of what the tasks share. It stays the same when Askee is updated."""
         files = self.shared_files(shared_values(self.shipment, contents.batches))
         runtime = digest_runtime(self.runtime, with_paths=False)
-        return digest_of(runtime, contents.omitted, digest_files(files))
+        return digest_of(
+            runtime, contents.omitted, digest_files(files), order_by_time(modification_times(files))
+        )
 
     def _local_options(self, omitted: list[str], files: Files) -> list[str]:
         """Returns the options with which a local run uses the same module as volunteers."""

@@ -10,7 +10,7 @@ import hashlib
 import json
 from pathlib import Path
 
-from .._shipping.files import Files, digest_content
+from .._shipping.files import Files, digest_content, modification_times
 from .api import StoredProgram
 
 MAX_RECORDS = 64
@@ -24,7 +24,7 @@ def record_path(folder: str, settings: object, files: Files) -> Path:
     :param files: their content counts, because a copy or a checkout can preserve a file's size and time
     """
     digests = sorted((path, digest_content(source)) for path, source in files.items())
-    return Path(folder, f"{_digest(ascii([settings, digests]))}.upload")
+    return Path(folder, f"{_digest(ascii([settings, digests, modification_times(files)]))}.upload")
 
 
 def read_record(path: Path) -> StoredProgram | None:

@@ -24,14 +24,12 @@ from .call_generators import Draws
 from .isolation import Isolation
 from .observation import observer
 from .own_modules import OwnModules
-from .random import OWN_DRAWS, SHARED_DRAWS, Entropy
+from .random import OWN_DRAWS, SEED_PARTS, SHARED_DRAWS, Entropy, join_seeds
 from .report import CapturedStream, WarningLog, describe_exception, encode_result
 from .settings import apply_filters, apply_state
 from .stand_ins import hooks
 from .state import copy_call
-
-#: The interval between the start times of consecutive calls.
-_SECONDS_PER_CALL = 0.001
+from .time_zone import use_zone
 
 
 class Batch:
@@ -46,8 +44,9 @@ class Batch:
         self._envelope = wire.load_envelope(pickled)
         if sys.platform == "wasi":
             call_process.advance_clock(self._envelope.start_time)
+            use_zone(self._envelope.zone)
         observer.start_setup()
-        self._seed = self._envelope.seed + seed_offset
+        self._seed = self._envelope.seed + join_seeds([seed_offset] * SEED_PARTS)
         self._entropy = Entropy(self._seed)
         self._modules = OwnModules()
         self._isolation = Isolation(self._modules, self._entropy, call_count=len(self._envelope.indexes))
@@ -56,7 +55,6 @@ class Batch:
         # Unpickling imports modules and creates generators, so it comes after the hooks above.
         work, assignments, setup = wire.load_body(self._envelope.body)
         self._calls = work.calls
-        self._seeded_modules = setup.seeded_modules
         self._modules.configure(setup, assignments)
         changes, variables, self._warning_filters = setup.settings
         apply_state(changes, variables)
@@ -137,8 +135,7 @@ class Batch:
 
     def _imitate_own_process(self, index: int) -> None:
         """Gives a call its own start time and process id. Otherwise all tasks have the same."""
-        # The call at `first_index` starts one interval after `start_time`, the next call two, and so on.
-        delay = (index - self._envelope.first_index + 1) * _SECONDS_PER_CALL
+        delay = (index - self._envelope.first_index) * self._envelope.interval
         # An earlier call may have slept past this call's start time. The nanoseconds still differ then.
         call_process.advance_clock(self._envelope.start_time + delay, nanoseconds=index % 1000)
         call_process.replace_getpid(index, self._entropy, self._modules)
@@ -164,9 +161,3 @@ class Batch:
                 "needs a task of its own. Pass its values as items"
             )
         yield from estimators.problems
-        for module in self._seeded_modules:
-            if module in self._entropy.used_modules:
-                yield (
-                    f"{module}.seed() in your script does not reach a task, where each item draws from its "
-                    "own stream. Call it in the function"
-                )

@@ -30,7 +30,7 @@ SEARCHERS = {
 #: These modules test for a file, or append to it, only in order to write it.
 WRITERS = {"PIL", "logging", "shutil", "tarfile"}
 #: The modules whose frames lie between a caller and the original function.
-_OWN_MODULES = (__name__, f"{__package__}.replacements", f"{__package__}.observation")
+_OWN_MODULES = (__name__, *(f"{__package__}.{name}" for name in ("observation", "replacements", "time_zone")))
 #: The endings of files of settings, such as `matplotlibrc` and `setup.cfg`.
 _SETTINGS_SUFFIXES = ("rc", ".cfg", ".conf", ".ini", ".toml")
 #: Many tools look for their own section in these files.

@@ -5,6 +5,7 @@ Gives each call random numbers that do not depend on the other calls of its batc
 without a seed. `Entropy` takes them from seeded generators instead, which it calls *streams*:
 
 - Each call has a stream that depends on the job's seed and the call's index.
+- Each global generator has such a stream too, from its own part of that seed. The script's seed decides it.
 - Each module's import has a stream that depends on the job's seed and the module's name.
 
 It also records whether a call has used such numbers. The functions below the class give the generators of
@@ -22,7 +23,7 @@ import pickle
 import random
 import sys
 import zlib
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from types import FrameType
 from typing import Any, Final, NamedTuple
 
@@ -44,6 +45,9 @@ SHARED_DRAWS: Final = 2
 #: The index whose streams are in use before the first call.
 _SETUP_INDEX = -1
 _SEED_BYTES = 16
+#: A job's seed has a part for the operating system's numbers, and then one for each global generator.
+SEED_PARTS = 1 + len(GLOBAL_GENERATORS)
+_PART_BITS = 8 * _SEED_BYTES
 
 #: The method as it was before any `Entropy` replaced it.
 _original_seed = random.Random.seed
@@ -68,7 +72,7 @@ class Entropy:
 
     def __init__(self, seed: int) -> None:
         """Takes effect at once and for the whole process. `seed` is that of the job."""
-        self._seed = seed
+        self._seed, self._python_part, self._numpy_part = split_seed(seed)
         #: The stream that serves each module's import.
         self._import_streams: dict[str, random.Random] = {}
         #: Each global generator's state at the start of the call. A different state later means a draw.
@@ -111,14 +115,13 @@ class Entropy:
         self._unseeded_states.clear()
         #: Whether the call has used unseeded random numbers.
         self.has_drawn = False
-        #: The modules from whose global generator the call has drawn before seeding it.
-        self.used_modules: set[str] = set()
         # The stream's seed has the job's seed in its high bits, and the index in its low 64 bits.
         # Adding 1 turns `_SETUP_INDEX`, which is negative, into 0.
         self._stream = random.Random((self._seed << 64) | (index + 1))
-        random.seed(self._stream.getrandbits(128))
+        random.seed((self._python_part << 64) | (index + 1))
         self._unseeded_states[_global_python_generator()] = random.getstate()
-        self._numpy_seed = [self._stream.getrandbits(32) for _ in range(4)]
+        numpy_seed = (self._numpy_part << 64) | (index + 1)
+        self._numpy_seed = [(numpy_seed >> shift) & 0xFFFF_FFFF for shift in range(0, _PART_BITS + 64, 32)]
         self.seed_numpy()
 
     def seed_numpy(self) -> None:
@@ -161,7 +164,6 @@ class Entropy:
         initial_state = self._unseeded_states.pop(generator)
         if initial_state != _comparable_state(generator):
             self.has_drawn = True
-            self.used_modules.add("random" if isinstance(generator, random.Random) else "numpy.random")
 
     def _counting_as_draw(self, restore: Callable[[GeneratorState], None]) -> Callable[[object], None]:
         """
@@ -194,6 +196,15 @@ class Entropy:
         if module not in self._import_streams:
             self._import_streams[module] = random.Random((self._seed << 32) | zlib.crc32(module.encode()))
         return self._import_streams[module].randbytes(size)
+
+
+def join_seeds(parts: Iterable[int]) -> int:
+    """Returns a job's seed, given parts of 128 bits."""
+    return sum(part << (place * _PART_BITS) for place, part in enumerate(parts))
+
+
+def split_seed(seed: int) -> list[int]:
+    return [(seed >> (place * _PART_BITS)) % 2**_PART_BITS for place in range(SEED_PARTS)]
 
 
 def _global_python_generator() -> random.Random:

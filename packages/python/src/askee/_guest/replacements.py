@@ -128,6 +128,9 @@ def replace_class_method(kind: type, name: str, handler: Function) -> None:
     # A built-in class refuses `setattr`. `vars` gives a read-only view, which refers to its real dictionary.
     (members,) = gc.get_referents(vars(kind))
     original = members[name]
+    is_instance_method = isinstance(original, type(str.join))
+    # A method that was replaced before is a `classmethod`, which cannot be called.
+    original = getattr(original, "__func__", original)
     # `utcnow` warns that it is deprecated.
     call_original = _with_callers_location(original) if name == "utcnow" else original
 
@@ -139,7 +142,7 @@ def replace_class_method(kind: type, name: str, handler: Function) -> None:
             raise
 
     method.__name__ = name
-    members[name] = classmethod(method)
+    members[name] = method if is_instance_method else classmethod(method)
     # Python caches the methods of classes, and misses this change. No public function clears that cache.
     clear_caches = getattr(sys, "_clear_internal_caches", None) or sys._clear_type_cache
     clear_caches()

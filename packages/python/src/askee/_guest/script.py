@@ -11,10 +11,12 @@ from __future__ import annotations
 import atexit
 import os
 import sys
+import time
 
 from .observation import observer
 from .paths import MAX_PATHS
 from .replacements import replace_function
+from .time_zone import use_zone
 
 # Importing `typing` would slow down the start of a small script.
 TYPE_CHECKING = False
@@ -32,8 +34,8 @@ _FILE_WRITERS = {"PIL", "gzip", "matplotlib", "tarfile", "zipfile"}
 #: Its files are not returned.
 _TEMPORARY_FOLDER = "/tmp"
 _MAX_TEMPORARY_ENTRIES = 1000
-#: The time of the files that came with the task, in nanoseconds.
-_START_TIME = 946_684_800 * 10**9
+#: The files that came with the task are older than this, in nanoseconds.
+_START_TIME = time.time_ns()
 
 # The originals, which neither the observer nor the script has replaced.
 _mkdir, _open, _scandir = os.mkdir, os.open, os.scandir
@@ -49,6 +51,7 @@ def observe() -> None:
     observer.timekeepers |= _FILE_WRITERS
     observer.has_own_entries = False
     observer.install()
+    use_zone(os.environ.get("TZ", ""))
     observer.start_setup()
     # The handler that is registered first runs last.
     atexit.register(_write_report)

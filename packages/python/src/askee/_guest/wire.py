@@ -6,7 +6,7 @@ A task's input is a pickled `Envelope`, which `_shipping.shipment` writes and `b
 `python/answers.ts` of packages/jobs, and packages/record.
 
 The classes here never travel themselves: each is sent as a plain tuple or list of its fields. Digests of the
-pickled calls seed their random numbers, and are the keys by which a later run finds their results. So a
+pickled calls are the keys by which a later run finds their results. So a
 change of the pickled fields, or of their order, makes jobs start again, and needs a new *generation*
 (docs/internals/execution.md, "Generations").
 """
@@ -37,18 +37,20 @@ Fields = tuple[Any, ...]
 # The input of a task
 
 #: An optional file that maps absolute paths of the researcher's computer to paths in the task. It holds a
-#: dict, encoded by `codec`. Keys and seeds do not cover it.
+#: dict, encoded by `codec`. Keys do not cover it.
 ALIASES_FILE = ".askee/aliases"
 
 
 class Envelope(NamedTuple):
     """A batch of calls, with the numbers that a task needs before it can unpickle them."""
 
-    #: When the run began, in seconds since the epoch. The task's clock starts there.
+    #: When the call at `first_index` starts, in seconds since the epoch, and how much later each next one.
     start_time: float
-    #: The index of the first call that the run sent. The calls' own start times count from it.
+    interval: float
     first_index: int
-    #: Seeds the unseeded random numbers of each call, together with its index.
+    #: The researcher's time zone, as a value of the variable `TZ`.
+    zone: str
+    #: Seeds the random numbers of each call, together with its index. See `Entropy` for its parts.
     seed: int
     #: The index of each call in the body.
     indexes: list[int]
@@ -89,8 +91,6 @@ class Setup(NamedTuple):
     class_keys: dict[str, None]
     #: The changed settings of libraries, their changed variables, and the filters of `warnings`.
     settings: tuple[Changes, list[PlainVariable], list[PlainFilter]]
-    #: The modules whose global generator the script seeds.
-    seeded_modules: list[str]
 
 
 class Body(NamedTuple):

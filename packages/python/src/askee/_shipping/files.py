@@ -110,6 +110,21 @@ def state_of(source: bytes | Path) -> FileState:
     return str(source), stat.st_size, stat.st_mtime_ns
 
 
+def modification_times(files: Files) -> dict[str, float]:
+    """Returns the times that a task sees, in milliseconds since 1970. Code and Askee's files have none."""
+    return {
+        path: max(0, source.stat().st_mtime_ns / 1e6)
+        for path, source in files.items()
+        if isinstance(source, Path) and (path.startswith(ITEMS_FOLDER) or not path.startswith(".askee"))
+    }
+
+
+def order_by_time(times: Mapping[str, float]) -> list[tuple[str, int]]:
+    """Returns each path with its rank. Keys cover these, so that touching a file rarely changes them."""
+    ranks = {time: rank for rank, time in enumerate(sorted(set(times.values())))}
+    return sorted((path, ranks[time]) for path, time in times.items())
+
+
 def digest_content(source: bytes | Path) -> str:
     if isinstance(source, Path):
         return _digest_file(source, state_of(source))
@@ -229,7 +244,7 @@ def lay_out(files: Files, folder: Path, may_link: bool) -> list[str]:
         is_linked = may_link and _try_to_link(source.resolve(), target)
         if not is_linked:
             shutil.copyfile(source, target)
-            # A native run that depends on these times must differ from a task, whose files all have the same.
+            # A native run that depends on these times must see those that a task sees.
             status = source.stat()
             os.utime(target, ns=(status.st_atime_ns, status.st_mtime_ns))
     return [path for path in files if (folder / path).is_symlink()]

@@ -18,7 +18,6 @@ import ast
 import contextlib
 import functools
 import sys
-import warnings
 from collections.abc import Collection, Iterable, Mapping
 from pathlib import Path
 from types import ModuleType
@@ -28,7 +27,7 @@ from .._errors import AskeeError
 from .._guest.codec import classes_of
 from .._limits import Limits, warn_without_raising
 from .clock import reads_clock
-from .code_advice import advise_on_methods, advise_on_pitfalls, advise_on_time
+from .code_advice import advise_on_methods, advise_on_pitfalls
 from .fallbacks import find_fallbacks
 from .load_record import describe_rewritten_packages, may_be_edited, refuse_edited_functions
 from .local_packages import (
@@ -192,9 +191,6 @@ class Modules:
         if is_optional:
             # Optional code gets no warnings, but a call may still run it and so read the clock.
             self.reads_clock |= reads_clock(tree)
-        else:
-            for advice in advise_on_time(tree, user):
-                warnings.warn(advice, stacklevel=2)
         self._require_statements(tree, user, is_optional)
         self._require_imported_by_name(tree, user)
         self.looked_up.update(list_literal_arguments(tree, ("getattr", "hasattr"), position=1))

@@ -40,7 +40,6 @@ from .._limits import warn_without_raising
 from .library_variables import (
     MUTABLE_CONTAINERS,
     Change,
-    Reference,
     Script,
     Site,
     is_standard,
@@ -68,11 +67,6 @@ _SIGNS_OF_USE = {
 _IGNORED_VARIABLES = re.compile(
     r"(askee|os|sys|logging|tempfile|warnings)\.|.*\.rcParams|pandas\.options|mpmath\.mp\."
 )
-#: The functions that seed a global generator, each with the name of its module.
-_SEED_FUNCTIONS = {
-    Reference("random", ("seed",)): "random",
-    Reference("numpy", ("random", "seed")): "numpy.random",
-}
 #: The names of modules and functions whose results depend on the locale.
 _LOCALE_USERS = {"locale", "strftime", "strptime", "month_name", "month_abbr", "day_name", "day_abbr"}
 
@@ -126,8 +120,6 @@ class TaskState:
         #: The results of `select`, by the packages and the names that the code uses.
         self._selections: dict[tuple[frozenset[str], frozenset[str]], PlainState] = {}
         self._issued_warnings: set[str] = set()
-        #: The modules whose global generator the script seeds.
-        self.seeded = _seeded_modules(script)
 
     def select(self, names: set[str]) -> PlainState:
         """
@@ -312,17 +304,6 @@ class TaskState:
                 # `is_connected = True` without the connection.
                 return []
         return variables
-
-
-def _seeded_modules(script: Script) -> list[str]:
-    """Returns which of `random` and `numpy.random` the researcher's code has probably seeded."""
-    seeded = set()
-    for module, sites in script.sites.items():
-        for site in sites:
-            has_probably_run = module == "__main__" or not site.is_in_function
-            if has_probably_run and site.target in _SEED_FUNCTIONS:
-                seeded.add(_SEED_FUNCTIONS[site.target])
-    return sorted(seeded)
 
 
 def _may_use(package: str, imported: frozenset[str], names: set[str]) -> bool:

@@ -6,6 +6,7 @@ then the values that their code needs in the researcher's modules, then the sett
 is a `Parcel`. What the parcels share accumulates in the shipment, so it is complete only after the last one.
 """
 
+import datetime
 import hashlib
 import io
 import pathlib
@@ -53,8 +54,10 @@ class Shipment:
     def __init__(
         self, modules: Modules, settings: Settings, initializer: wire.Initializer | None = None
     ) -> None:
-        #: Seeds the unseeded random numbers of each call, together with its index.
+        #: Seeds the random numbers of each call, together with its index.
         self.seed = 0
+        #: The researcher's time zone, as a value of the variable `TZ`.
+        self.zone = "UTC"
         #: What a task runs before its calls, as with the `initializer` of a process pool.
         self.initializer = initializer
         self.modules = modules
@@ -66,7 +69,7 @@ class Shipment:
         self.item_files: dict[pathlib.Path, tuple[str, str]] = {}
         #: The classes whose instances may come back, by their keys.
         self.classes: dict[str, type] = {}
-        self._start_time = time.time()
+        self._start_time, self._interval = time.time(), 0.0
         #: The lowest index in the first parcel; None until that is packed.
         self._first_index: int | None = None
         #: Each large value and its file name, by `id`. Holding the value prevents the reuse of its id.
@@ -75,6 +78,17 @@ class Shipment:
         self.script = scan_script()
         self._own_state = OwnState(modules, self.script, self._try_pickling)
         self._task_state = TaskState(settings, self.script, modules, self.can_send)
+
+    def spread_start_times(self, call_count: int) -> None:
+        """
+        Starts each call a second after the last, because code seeds its random numbers with whole seconds.
+
+        If that would pass midnight, the first call starts earlier, so that all have the true date.
+        """
+        now, today = time.time(), datetime.date.today()
+        day_start, day_end = (time.mktime((today + datetime.timedelta(n)).timetuple()) for n in (0, 1))
+        self._start_time = max(day_start, min(now, day_end - call_count))
+        self._interval = min(1, (day_end - self._start_time) / call_count)
 
     def pack(self, calls: Mapping[int, Call]) -> Parcel:
         """
@@ -95,7 +109,9 @@ class Shipment:
             self._first_index = min(indexes)
         envelope = wire.Envelope(
             start_time=self._start_time,
+            interval=self._interval,
             first_index=self._first_index,
+            zone=self.zone,
             seed=self.seed,
             indexes=indexes,
             body=body,
@@ -105,7 +121,7 @@ class Shipment:
             values=frozenset(pickler.files),
             indexes=frozenset(indexes),
             names=frozenset(pickler.mentioned),
-            digest=hashlib.sha256(repr((self.seed, indexes)).encode() + body).hexdigest(),
+            digest=hashlib.sha256(repr((self.seed, self.zone, indexes)).encode() + body).hexdigest(),
         )
 
     def derive_seed(self, calls: list[Call]) -> int:
@@ -140,7 +156,6 @@ class Shipment:
                 own_modules=self.modules.own,
                 class_keys=dict.fromkeys(self.classes),
                 settings=settings,
-                seeded_modules=self._task_state.seeded,
             )
             pickler.dump(list(setup))
         except _PICKLING_ERRORS as error:

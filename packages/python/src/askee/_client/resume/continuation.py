@@ -19,6 +19,7 @@ from pathlib import Path
 
 from ..._errors import AskeeError, with_keywords
 from ..._shipping.files import state_of
+from ..._shipping.seeds import Seeds
 from ..api import Joined, Notice, ReusedCampaign, RunView, Submission
 from ..request import Options, Submitter, find_owner
 from .fingerprint import digest_of
@@ -50,8 +51,6 @@ class Group:
     runtime: str = ""
     #: The files that the digests cover, which are read again whenever tasks are sent.
     sources: Collection[Path] = ()
-    #: What the items' unseeded random numbers derive from.
-    seed: int = 0
     #: Whether the source text seems to read the clock. A task's own report takes precedence.
     reads_clock: bool = False
     #: The key of each item, by position. Unlike its digest, it distinguishes the item from equal ones.
@@ -73,6 +72,8 @@ class Continuation:
         """:param is_whole_job: whether the first group has all items, as in a `map`"""
         #: Set if the run was cancelled, so that its calls may be fewer than the script's.
         self.is_cancelled = False
+        #: None for a program. If the run continues a job, the first join replaces them by that job's.
+        self.seeds: Seeds | None = None
         self._options = options
         self._is_whole_job = is_whole_job
         #: Read now, because Python removes `__file__` before an executor's last calls are sent. A notebook
@@ -193,7 +194,8 @@ class Continuation:
             "script": self._script,
             "work": work,
             "runtime": group.runtime,
-            "seed": str(group.seed),
+            "seed": str(self.seeds.job if self.seeds else 0),
+            **({"scriptSeed": self.seeds.script} if self.seeds and self.seeds.script else {}),
             "resume": self._options.resume,
         }
 
@@ -218,6 +220,8 @@ class Continuation:
             else:
                 has_all = True
         self._view = response["view"]
+        self._run["seed"] = response["seed"]
+        self.seeds = self.seeds and self.seeds._replace(job=int(response["seed"]))
         self._has_earlier |= response["hasEarlier"]
         self._notify(response["notices"])
         has_further_calls = self._view["length"] > max(self._keys) + 1
