@@ -87,7 +87,7 @@ class Settings(unittest.TestCase):
         (error,) = run(script, **{"site-packages/library": library})
         self.assertIn("your setting library.options.size cannot be applied in a task: AttributeError", error)
 
-    def test_variables_of_a_library_are_sent_without_credentials_or_cause_a_warning(self):
+    def test_variables_of_a_library_are_sent_and_one_that_is_not_must_be_initialized(self):
         script = """
             import library as lib, prepare
             from library import OPTIONS, config
@@ -97,16 +97,21 @@ class Settings(unittest.TestCase):
             lib.rate = lambda: 9
             OPTIONS["a"], config.size = 3, 4
             lib.set_unit("km")
-            print(unchecked(lib.report, [0], modules=["library"]).values(), *warned, sep="\\n")
-            warned.clear()
+            def set_key(): lib.API_KEY = None
+            def set_both(): lib.API_KEY = lib.HANDLE = None
+            for initializer in (None, set_key, set_both):
+                try:
+                    print(unchecked(lib.report, [0], modules=["library"], initializer=initializer).values())
+                except askee.AskeeError as error:
+                    print(error)
             print(unchecked(abs, [0])._calls._shipment.settings[1], warned)
         """
-        values, private, warning, unused = run(
+        private, unsendable, values, unused = run(
             script, prepare="import library\nlibrary.NAMES.append('x')", **{"site-packages/library": LIBRARY}
         )
         self.assertEqual([values, unused], ["[(2, {'a': 3, 'b': 1}, ['x'], None, 'km', 4, 9)]", "[] []"])
         self.assertIn("library.API_KEY may be private", private)
-        self.assertIn("changes library.HANDLE, which cannot be sent", warning)
+        self.assertIn("changes library.HANDLE, which cannot be sent", unsendable)
 
     def test_text_is_sent_only_if_the_code_states_it_and_it_looks_like_no_credential(self):
         script = """
@@ -121,13 +126,15 @@ class Settings(unittest.TestCase):
             lib.LABEL = f"Run {3 + 4}".upper()
             lib.LOADED.update(size=1)
             lib.DEFAULTS.update(size=1)
-            sent = unchecked(lib.f, [0], modules=["library"])._calls._shipment.settings[1]
+            def initialize():
+                return lib.SOURCE, lib.DATABASE, lib.accessToken, lib.CREDENTIALS, lib.SITES, lib.LOADED
+            results = unchecked(lib.f, [0], modules=["library"], initializer=initialize)
+            sent = results._calls._shipment.settings[1]
             print("sent:", [path[0] for _, path, _, _ in sent])
-            print("withheld:", sum("may be private" in str(warning) for warning in warned))
         """
         library = textwrap.dedent("""
             CREDENTIALS, DEFAULTS, LOADED = {}, {'method': 'exact'}, {'id': 'olleh'[::-1]}
             def f(x): return x
         """)
         lines = run(script, **{"site-packages/library": library})
-        self.assertEqual(lines, ["sent: ['LABEL', 'DEFAULTS']", "withheld: 6"])
+        self.assertEqual(lines, ["sent: ['LABEL', 'DEFAULTS']"])

@@ -18,6 +18,8 @@ const CASES = {
   package: 'import stamp',
   absolute: `print(open(${JSON.stringify(join(root, 'sent/a.txt'))}).read(), (HERE / "sent/a.txt").read_text())`,
   database: 'import sqlite3; sqlite3.connect("old.db").close(); os.remove("old.db")',
+  variable: 'os.getenv("PATH"); os.getenv("NO_SUCH_VARIABLE")',
+  locale: 'import locale; locale.setlocale(locale.LC_ALL, "")',
   home: 'open(os.path.expanduser("~/table.csv"), "w").close()',
 }
 const SCRIPT = `import datetime, glob, gzip, logging, os, pathlib, sys, tempfile, time
@@ -61,8 +63,13 @@ it('WSM-12 a script reports an unsent folder and a lost file, and nothing else',
   expect(notices).toEqual([
     expect.stringMatching(/^case=glob: looked for unsent, .* Add --files unsent;/),
     expect.stringMatching(/^case=database: looked for old.db, /),
+    expect.stringMatching(/^case=variable: read the environment variable PATH, [^;]*; if /),
     expect.stringMatching(/^case=home created .* \/tmp\/table.csv/),
   ])
+})
+
+it('WSM-12 a script that chooses a locale fails', () => {
+  expect(results.get('case=locale')?.stderr).toContain('a task has only the C locale')
 })
 
 it('WSM-12 a script finds a sent file at its absolute path', () => {

@@ -30,6 +30,7 @@ const OBSERVER_FILES = [
   'replacements.py',
   'script.py',
   'time_zone.py',
+  'variables.py',
 ]
 /** Where `_guest/script.py` looks for the aliases of absolute paths. */
 export const ALIASES_FILE = `${FOLDER}/aliases`

@@ -155,7 +155,9 @@ export async function runLocally(
           ? describeFailure(result.ending)
           : writeOutcome(outputDir, named.name, result.ending, okExit)
       if (!isKept) outcomes[i] = { failure, cpuTimeMs: result.cpuTimeMs }
-      report(plan, job, result, failure, wanted === undefined ? jobs.length - chosen.length : 0, emit)
+      // A rejected output must not reach a pipe, even if it is saved.
+      const shown = reason ? { ...result, ending: rejectOutcome(result.ending, reason, false) } : result
+      report(plan, job, shown, failure, wanted === undefined ? jobs.length - chosen.length : 0, emit)
       const { output } = result.ending
       const isSuccess = ignoreAcceptedExitCode(failure, okExit) === null
       emit({

@@ -31,6 +31,26 @@ class Observation(unittest.TestCase):
             results = askee.map(lambda way: way(), ways, batch_size=5, snapshot=snapshot, **LOCAL)
             self.assertEqual([result._read_date for result in results], [True, True, False, False, False])
 
+    def test_only_own_code_fails_if_it_relies_on_floating_point_errors(self):
+        def careless():
+            try:
+                with np.errstate(divide="raise"):
+                    return np.ones(1) / 0
+            except Exception:
+                return "fallback"
+
+        ways = [
+            careless,
+            lambda: np.seterr(all="raise"),
+            lambda: np.errstate(over="raise")(abs)(1),
+            lambda: np.errstate(all="ignore")(np.linalg.inv)(np.eye(2)),
+        ]
+        results = askee.map(lambda way: way(), ways, batch_size=4, **LOCAL)
+        refused = ["cannot detect floating-point" in (result.error or "") for result in results]
+        self.assertEqual(refused, [True, True, True, False])
+        with np.errstate(divide="raise"), self.assertRaisesRegex(askee.AskeeError, "cannot detect"):
+            askee.map(np.log, [1.0], **LOCAL)
+
     def test_a_sent_folder_is_found_and_written_at_its_absolute_path(self):
         with tempfile.TemporaryDirectory() as folder:
             data = pathlib.Path(folder, "data")

@@ -105,7 +105,7 @@ def route(segments, body):
             name = requests[-1][0].partition("=")[2]
             return {
                 "campaigns": [one for one in campaigns.values() if one["job"]["name"] == name],
-                "order": [],
+                "order": [name for one in campaigns.values() for name in one["names"]],
                 "notes": [],
             }
         case ["campaigns"]:

@@ -146,10 +146,11 @@ def _parse_answer(fields: object, index: int) -> Answer:
 
 
 def _parse_report(fields: object) -> Report:
-    has_read_date, missed_paths, listed_folders, *_later_fields = codec.expect(fields, tuple)
+    has_read_date, missed_paths, listed_folders, *later = codec.expect(fields, tuple)
     if has_read_date is not None:
         codec.expect(has_read_date, bool)
-    return Report(has_read_date, _parse_paths(missed_paths), _parse_paths(listed_folders))
+    variables = _parse_paths(later[0]) if later else []
+    return Report(has_read_date, _parse_paths(missed_paths), _parse_paths(listed_folders), variables)
 
 
 def _parse_paths(field: object) -> list[str]:
@@ -179,6 +180,7 @@ def _to_result(
         _read_date=None if report is None else report.has_read_date,
         _missed_paths=() if report is None else tuple(report.missed_paths),
         _listed_folders=() if report is None else tuple(report.listed_folders),
+        _missed_variables=() if report is None else tuple(report.missed_variables),
     )
     # The outcome is either the description of an exception, or the encoded return value.
     if type(answer.outcome) is dict:

@@ -70,7 +70,9 @@ class UnsentPaths:
 
     def explain(self, result: Result, input_name: str | None = None) -> str | None:
         """Describes what a task lacked although this computer has it, and the remedy."""
-        variables = [name for name in result._missed_variables if name.isascii() and name in os.environ]
+        readings = (one.rpartition("=") for one in result._missed_variables if one.isascii())
+        # What a module of this process has read during its import arrives in a task among its loaded values.
+        variables = [name for module, _, name in readings if name in os.environ and module not in sys.modules]
         if not (result._missed_paths or result._listed_folders or variables):
             return None
         has_input_file = input_name is not None and isinstance(result.input, os.PathLike)

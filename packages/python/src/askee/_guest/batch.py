@@ -51,6 +51,9 @@ class Batch:
         self._modules = OwnModules()
         self._isolation = Isolation(self._modules, self._entropy, call_count=len(self._envelope.indexes))
         hooks.own_scopes = self._modules.scopes
+        hooks.is_own, hooks.refuse = self._modules.is_own_scope, self._refuse
+        #: The error of `hooks.refuse`, which is the outcome even if the researcher's code has caught it.
+        self._refusal: RuntimeError | None = None
 
         # Unpickling imports modules and creates generators, so it comes after the hooks above.
         work, assignments, setup = wire.load_body(self._envelope.body)
@@ -65,6 +68,7 @@ class Batch:
         if work.initializer is not None:
             initializer, args = work.initializer
             initializer(*args)
+        self._raise_refusal()
         self._has_initializer_drawn = self._entropy.finish()
         # The observer keeps what the setup did, and adds it to the report of each call.
         observer.finish(self._modules.is_own)
@@ -114,7 +118,11 @@ class Batch:
                     self._imitate_own_process(index)
                 # The observer starts last, or it would blame the call for the clock readings above.
                 observer.start_call()
-                outcome = encode_result(function(*args, **kwargs))
+                try:
+                    value = function(*args, **kwargs)
+                finally:
+                    self._raise_refusal()
+                outcome = encode_result(value)
             except BaseException as error:
                 outcome = describe_exception(error)
         report = wire.Report(*observer.finish(self._modules.is_own))
@@ -132,6 +140,15 @@ class Batch:
             call_index=index,
             report=report,
         )
+
+    def _refuse(self, message: str) -> None:
+        self._refusal = RuntimeError(message)
+        raise self._refusal
+
+    def _raise_refusal(self) -> None:
+        refusal, self._refusal = self._refusal, None
+        if refusal is not None and refusal is not sys.exception():
+            raise refusal
 
     def _imitate_own_process(self, index: int) -> None:
         """Gives a call its own start time and process id. Otherwise all tasks have the same."""

@@ -1,9 +1,10 @@
 """
-Observes what code takes from its surroundings: the paths that it misses, the folders that it lists, the date.
+Observes what code takes from its surroundings: the paths that it misses, the folders that it lists, the date,
+and the environment variables that it misses.
 
-With these *findings*, the client can warn about a file that was not sent, and compute again what depends on
-the date. A task calls `install` once, `start_setup` before its imports and initializer, `start_call` before
-each call, and `finish` after the setup and after each call.
+With these *findings*, the client can fail a call for a file that was not sent, and compute again what depends
+on the date. A task calls `install` once, `start_setup` before its imports and initializer, `start_call`
+before each call, and `finish` after the setup and after each call.
 
 Python has no audit event for `stat` or for a clock, so `install` replaces the functions that take a path or
 read a clock. The replacements also redirect *aliases*: absolute paths of the researcher's computer whose
@@ -12,8 +13,8 @@ files were sent. Compiled code that opens a file is not observed, except for SQL
 Compiled code that reads a clock is noticed in another way. Each reading advances the sandbox's clock by one
 *tick*, so a tick that no replaced function accounts for comes from such code.
 
-Of `askee`, this module imports only `callers`, `paths` and `replacements`, so that `script` can install it
-too. It is covered by tests/test_reports.py, and the ticks by tests/sandbox/test_observation.py.
+Of `askee`, this module imports only `callers`, `paths`, `replacements` and `variables`, so that `script` can
+install it too. It is covered by tests/test_reports.py, and the ticks by tests/sandbox/test_observation.py.
 """
 
 from __future__ import annotations
@@ -36,8 +37,18 @@ from .callers import (
     is_source_lookup,
     settings_owner,
 )
-from .paths import PathLog, absolute_paths, as_text, exists, intent_of_open, limit_report, split_glob
+from .paths import (
+    MAX_PATHS,
+    PathLog,
+    absolute_paths,
+    as_text,
+    exists,
+    intent_of_open,
+    limit_report,
+    split_glob,
+)
 from .replacements import replace_class_method, replace_function
+from .variables import watch_variables
 
 # Importing `typing` would slow down the start of a small script.
 TYPE_CHECKING = False
@@ -66,6 +77,8 @@ class Findings(PathLog):
 
     def __init__(self) -> None:
         super().__init__()
+        #: Each missed variable, with the module that has read it and the one that was being imported.
+        self.variables: dict[tuple[str, str | None, str | None], None] = {}
         self.has_read_date = False
         #: Whether compiled code has read a clock. The tick does not show which.
         self.has_unknown_reading = False
@@ -109,6 +122,7 @@ class Observer:
         replace_function(io, "open", self._access_path)
         vars(builtins)["open"] = io.open
         replacements.replace_sqlite_connect(self._connect)
+        watch_variables(self._record_variable)
         # An audit hook would see the same events, but slow down many common operations.
         replace_function(sys, "audit", self._audit)
         for name in _DATE_READERS:
@@ -131,9 +145,9 @@ class Observer:
     def start_call(self) -> None:
         self._start(Findings())
 
-    def finish(self, is_own: Callable[[str], bool]) -> tuple[bool | None, list[str], list[str]]:
+    def finish(self, is_own: Callable[[str], bool]) -> tuple[bool | None, list[str], list[str], list[str]]:
         """
-        Ends the setup or a call. Returns `(has_read_date, missed_paths, listed_folders)`.
+        Ends the setup or a call. Returns the fields of a `wire.Report`.
 
         `has_read_date` is None if compiled code has read a clock that may or may not have been the date.
 
@@ -153,7 +167,17 @@ class Observer:
         ]
         # Outputs that the code has tested for must not crowd out the paths that it still lacks.
         missed.sort(key=lambda path: exists(self._absolute(path)))
-        return _has_read_date(lasting, current), *limit_report(missed, lasting.listed | current.listed)
+        variables = dict.fromkeys(
+            f"{importing}={name}" if importing else name
+            for name, reader, importing in lasting.variables | current.variables
+            if reader is None or is_own(reader)
+        )
+        paths = limit_report(missed, lasting.listed | current.listed)
+        return _has_read_date(lasting, current), *paths, list(variables)[:MAX_PATHS]
+
+    def _record_variable(self, name: str, reader: str | None, importing: str | None) -> None:
+        findings = self._lasting if importing else self._current
+        findings.variables[name, reader, importing] = None
 
     def _start(self, findings: Findings) -> None:
         self._current = findings

@@ -52,6 +52,10 @@ class OwnModules:
     def is_own(self, name: str) -> bool:
         return name.partition(".")[0] in self._top_names
 
+    def is_own_scope(self, scope: Namespace) -> bool:
+        """Whether these are the globals of an own module, or of code that was sent by value."""
+        return id(scope) in rebuild.scopes or self.is_own(str(scope.get("__name__")))
+
     def adopt(self, module: ModuleType) -> None:
         """Registers a newly imported module and its classes, and applies the assignments to it."""
         self._imported.append(module)

@@ -76,10 +76,11 @@ def _write_report() -> None:
 
 
 def _list_findings() -> list[str]:
-    has_read_date, missed, listed = observer.finish(_is_own)
+    has_read_date, missed, listed, variables = observer.finish(_is_own)
     names = {True: ["date"], None: ["clock"], False: []}[has_read_date]
     moved = [path[1:] for path, is_used in observer.watched.items() if is_used][:MAX_PATHS]
     lists = {"missed": missed, "listed": listed, "moved": moved, "left": _find_unreturned_file()}
+    lists["variables"] = list(dict.fromkeys(one.rpartition("=")[2] for one in variables))
     for kind, paths in lists.items():
         encoded = (path.encode(errors="replace") for path in paths)
         names += (f"{kind}-{path.hex()}" for path in encoded if len(path) <= _MAX_PATH_BYTES)

@@ -240,6 +240,9 @@ class Report(NamedTuple):
     #: The paths that it looked for in vain. A relative path starts at the task's folder.
     missed_paths: list[str]
     listed_folders: list[str]
+    #: The environment variables that the researcher's code missed. `config=NAME` was read while `config` was
+    #: being imported.
+    missed_variables: list[str]
 
 
 class Answer(NamedTuple):

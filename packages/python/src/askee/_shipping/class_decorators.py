@@ -1,5 +1,5 @@
 """
-Finds the decorators that may have registered a class with a library, as pandas' accessors do.
+Finds the decorators and hooks that may have registered a class with a library, as pandas' accessors do.
 
 Such a registration is stored in the library, so it is not among the members that a task gets.
 """
@@ -7,16 +7,18 @@ Such a registration is stored in the library, so it is not among the members tha
 import ast
 import contextlib
 import functools
+import inspect
 import linecache
 import re
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
 from types import FunctionType, ModuleType
 
 from .._errors import AskeeError
 from .._guest.wire import Namespace
 from .bytecode import codes_in, global_names
-from .session import functions_in
+from .holders import find_holder
+from .session import closure_of, functions_in
 from .source import definitions_in, first_line, text_of
 
 #: The decorators of these packages change only the class itself.
@@ -50,6 +52,45 @@ def library_decorators(kind: type, is_library: Callable[[object], bool]) -> list
                 "initializer",
             )
     return found
+
+
+def refuse_own_registration(kind: type, is_library: Callable[[object], bool]) -> None:
+    """:raises AskeeError: if an own metaclass or `__init_subclass__` has left the class in a library"""
+    owners = [(base, "__init_subclass__") for base in kind.__mro__[1:]]
+    owners += [(base, name) for base in inspect.getmro(type(kind)) for name in ("__new__", "__init__")]
+    for owner, name in owners:
+        if name not in vars(owner) or is_library(owner):
+            continue
+        hooks = functions_in(vars(owner)[name], {owner.__module__})
+        packages = frozenset(_libraries_used_by(hooks, is_library)).difference(_SELF_CONTAINED, ["builtins"])
+        if packages and (holder := _find_registry(kind, packages)):
+            raise AskeeError(
+                "askee/cannot-send",
+                f"your {owner.__name__}.{name} has registered the class {kind.__name__} in {holder}, and "
+                "does not run in a task. Move the class to a module, or register it in an initializer instead",
+            )
+
+
+@functools.lru_cache(maxsize=256)
+def _find_registry(kind: type, packages: frozenset[str]) -> str | None:
+    return find_holder({id(kind)}, packages)
+
+
+def _libraries_used_by(
+    functions: Iterable[FunctionType], is_library: Callable[[object], bool]
+) -> Iterator[str]:
+    """Yields the packages that functions import or name, also through the researcher's other functions."""
+    pending = list(functions)
+    for function in pending:
+        codes = list(codes_in(function.__code__))
+        values = [function.__globals__.get(name) for code in codes for name in global_names(code)]
+        values += [sys.modules.get(name) for code in codes for name in code.co_names]
+        for value in [*values, *closure_of(function).values()]:
+            if value is not None and is_library(value):
+                module = value.__name__ if isinstance(value, ModuleType) else getattr(value, "__module__", "")
+                yield str(module).partition(".")[0]
+            elif isinstance(value, FunctionType) and value not in pending:
+                pending.append(value)
 
 
 def _written_decorators(kind: type) -> tuple[list[ast.expr], Namespace]:

@@ -21,7 +21,7 @@ from typing import Any
 from .._guest import rebuild_classes, wire
 from .._guest.codec import field_names
 from .._guest.wire import Namespace
-from .class_decorators import library_decorators
+from .class_decorators import library_decorators, refuse_own_registration
 from .reduction import Computed, Reduction, reduce_to
 
 #: The members that Python creates or caches in any class.
@@ -87,6 +87,7 @@ def reduce_class(kind: Any, key: str, made: list[type], is_library: Callable[[ob
     :param made: see `wire.ClassArguments`
     :param is_library: whether a class, function or module is not the researcher's
     """
+    refuse_own_registration(kind, is_library)
     members = {name: _replace_member(value) for name, value in members_of(kind).items()}
     members.update(_generated_members(kind))
     if annotations := annotationlib.get_annotations(kind, format=annotationlib.Format.FORWARDREF):

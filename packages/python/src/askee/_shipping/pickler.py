@@ -325,6 +325,7 @@ class CallPickler(pickle.Pickler):
 
     def _reduce_sentinel(self, value: object) -> Reduction | None:
         if sentinel := self._modules.sentinels.get(id(value)):
+            self._modules.require(sentinel[0], "the function")
             return rebuild.module_value, sentinel
         self.copied_sentinels.add(id(value))
         return None

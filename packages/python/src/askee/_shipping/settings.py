@@ -7,8 +7,8 @@ Selects the settings, library variables and warning filters of the researcher's 
   a statement in the source text, such as `Image.MAX_IMAGE_PIXELS = None` or `package.set_units("SI")`. The
   value that is sent is the variable's present one.
 
-`TaskState.select` keeps those that can affect the function. A setting that cannot be sent is an error. Sites
-are guesses, so such a variable causes only a warning. `_guest.settings` applies the selection in a task.
+`TaskState.select` keeps those that can affect the function. One that cannot be sent is an error, unless the
+job's initializer sets it. `_guest.settings` applies the selection in a task.
 """
 
 import contextlib
@@ -36,7 +36,7 @@ from .._guest.settings import (
     format_path,
     read_changes,
 )
-from .._limits import warn_without_raising
+from .bytecode import codes_in
 from .library_variables import (
     MUTABLE_CONTAINERS,
     Change,
@@ -48,7 +48,7 @@ from .library_variables import (
 )
 from .modules import Modules
 from .private_values import may_be_private
-from .session import is_portable
+from .session import MAIN_MODULES, functions_in, is_portable
 
 #: A job gets the settings of these libraries only if its code imports the library, or has one of the listed
 #: packages or names: code that calls `frame.plot()` uses Matplotlib. If every job got them, a script's plot
@@ -67,8 +67,8 @@ _SIGNS_OF_USE = {
 _IGNORED_VARIABLES = re.compile(
     r"(askee|os|sys|logging|tempfile|warnings)\.|.*\.rcParams|pandas\.options|mpmath\.mp\."
 )
-#: The names of modules and functions whose results depend on the locale.
-_LOCALE_USERS = {"locale", "strftime", "strptime", "month_name", "month_abbr", "day_name", "day_abbr"}
+#: The names of functions and tables whose results depend on the locale of dates.
+_DATE_FORMATTERS = {"strftime", "strptime", "month_name", "month_abbr", "day_name", "day_abbr"}
 
 
 class _LiveFilter(NamedTuple):
@@ -104,7 +104,12 @@ class TaskState:
     """Selects what the tasks of one campaign get."""
 
     def __init__(
-        self, settings: Settings, script: Script, modules: Modules, can_send: Callable[[object], bool]
+        self,
+        settings: Settings,
+        script: Script,
+        modules: Modules,
+        can_send: Callable[[object], bool],
+        initializer: object = None,
     ) -> None:
         """
         Prepares the selection, which `select` makes after the function has been pickled.
@@ -119,32 +124,31 @@ class TaskState:
         self._can_send = can_send
         #: The results of `select`, by the packages and the names that the code uses.
         self._selections: dict[tuple[frozenset[str], frozenset[str]], PlainState] = {}
-        self._issued_warnings: set[str] = set()
+        functions = functions_in(initializer, {*MAIN_MODULES, getattr(initializer, "__module__", "")})
+        #: The names that the initializer uses. It may set what cannot be sent.
+        self._initialized = {
+            name for one in functions for code in codes_in(one.__code__) for name in code.co_names
+        }
 
     def select(self, names: set[str]) -> PlainState:
         """
         Returns the settings, variables and filters that can affect the pickled code.
 
-        It also warns about what a task cannot get, and adds the libraries whose settings it selects to the
-        imports in `modules`.
+        It also adds the libraries whose settings it selects to the imports in `modules`.
 
         :param names: the names that this code uses
+        :raises AskeeError: `askee/cannot-send` if a task cannot get one of them
         """
         packages = frozenset(name.partition(".")[0] for name in self._modules.imports)
         key = (packages, frozenset(names))
         if key not in self._selections:
             changes = self._select_changes(packages, names)
             self._check_error_actions(changes)
+            self._check_locale(names)
             variables = self._select_variables(packages)
             filters = self._select_filters(names)
             self._selections[key] = (changes, list(map(_plain_variable, variables)), filters)
-            self._check_locale(names)
         return self._selections[key]
-
-    def _warn_once(self, text: str) -> None:
-        if text not in self._issued_warnings:
-            self._issued_warnings.add(text)
-            warn_without_raising(text)
 
     def _select_changes(self, packages: frozenset[str], names: set[str]) -> Changes:
         """Returns the changed settings of the modules that code with these packages and names may use."""
@@ -160,20 +164,19 @@ class TaskState:
         return selected
 
     def _check_error_actions(self, changes: Changes) -> None:
-        """Warns if `np.seterr` has an action such as "raise", which would change what a call does."""
+        """Refuses if `np.seterr` has an action such as "raise", which would change what a call does."""
         error_actions = changes.get("np.seterr", {}).values()
-        if any(action not in ("ignore", "warn") for action in error_actions):
-            self._warn_once(
-                "np.seterr and np.errstate have no effect in a task, which cannot detect floating-point "
-                "errors. Test with np.isfinite"
+        if any(action in ("raise", "call", "log") for action in error_actions):
+            raise _cannot_send(
+                "np.seterr or np.errstate is set to raise floating-point errors, which a task cannot detect. "
+                "Restore the default while you send the job, and test the results with np.isfinite"
             )
 
     def _refuse_unsendable(self, group: str, values: dict[str, object]) -> None:
         for key, value in values.items():
             # Matplotlib's `text.usetex` needs LaTeX, which a task cannot run.
             if key == "text.usetex" or not self._can_send(value):
-                raise AskeeError(
-                    "askee/cannot-send",
+                raise _cannot_send(
                     f"your setting {key} ({group}) cannot be applied in a task, so results could differ. "
                     "Restore its default while you send the job",
                 )
@@ -193,31 +196,32 @@ class TaskState:
         return [_portable_filter(live) for live in filters]
 
     def _check_locale(self, names: set[str]) -> None:
-        """Warns if the code may depend on a locale that the researcher has chosen."""
+        """Refuses code that may depend on a locale that the researcher has chosen."""
         locale = sys.modules.get("locale")
-        if locale is None or _LOCALE_USERS.isdisjoint(names | self._modules.imports):
+        if locale is None:
             return
-        categories = (locale.LC_COLLATE, locale.LC_MONETARY, locale.LC_NUMERIC, locale.LC_TIME)
+        categories = [] if _DATE_FORMATTERS.isdisjoint(names) else [locale.LC_TIME]
+        if "locale" in self._modules.imports:
+            categories = [locale.LC_COLLATE, locale.LC_MONETARY, locale.LC_NUMERIC, locale.LC_TIME]
         # Without a second argument, `setlocale` only reads the locale.
         chosen = {locale.setlocale(category) for category in categories}
         for name in sorted(chosen):
             if name.partition(".")[0] not in ("C", "POSIX"):
-                self._warn_once(
+                raise _cannot_send(
                     f"your locale is {name}, but a task has only the C locale, so dates, numbers and the "
-                    "order of text may differ"
+                    "order of text would differ. Call locale.setlocale(locale.LC_ALL, 'C') while you send "
+                    "the job, and format or sort the results afterwards"
                 )
 
     def _select_variables(self, packages: frozenset[str]) -> list[Variable]:
         """Returns the variables to send, without duplicates, and logs a note about each."""
         selected: dict[tuple[str, tuple[Step, ...]], Variable] = {}
         for site in self._relevant_sites(packages):
-            # Looking up a variable can fail in many ways, because the site's statement may never have run.
-            with contextlib.suppress(Exception):
-                for variable in self._sendable_variables(site):
-                    path = (variable.module, variable.steps)
-                    if path not in selected:
-                        _log_sent_variable(format_path(*path))
-                        selected[path] = variable
+            for variable in self._sendable_variables(site):
+                path = (variable.module, variable.steps)
+                if path not in selected:
+                    _log_sent_variable(format_path(*path))
+                    selected[path] = variable
         return list(selected.values())
 
     def _relevant_sites(self, packages: frozenset[str]) -> Iterator[Site]:
@@ -276,27 +280,33 @@ class TaskState:
         """
         Returns the variables of a site that can be sent.
 
-        It warns about a private value, and about a certain change to a third-party library that is not sent.
+        It refuses a private value, and a certain change to a third-party library that cannot be sent.
         """
-        # A call may change nothing, and a function may never have run. Neither deserves a warning.
+        # A call may change nothing, and a function may never have run. Neither is a reason to refuse.
         is_certain_change = site.action != "call" and not site.is_in_function
         package = site.target.root
+        is_initialized = not self._initialized.isdisjoint(
+            [step for step in site.target.steps if isinstance(step, str)][-1:]
+        )
+        found = []
+        # Looking up a variable can fail in many ways, because the site's statement may never have run.
+        with contextlib.suppress(Exception):
+            found = list(self._variables_at(site))
         variables = []
-        for label, variable in self._variables_at(site):
+        for label, variable in found:
             if _is_data(variable):
-                if may_be_private(package, variable.steps, variable.value, self._script.written):
-                    self._warn_once(
-                        f"your value of {label} may be private, so volunteers do not get it. "
-                        "If the function needs it, set it in an initializer"
-                    )
-                else:
+                if not may_be_private(package, variable.steps, variable.value, self._script.written):
                     variables.append(variable)
+                elif not is_initialized:
+                    raise _cannot_send(
+                        f"your value of {label} may be private, so it is not sent, and results could differ. "
+                        "Set it in an initializer: to that value if volunteers may see it, or else to another"
+                    )
             elif _is_assigned_definition(variable) and self._can_send(variable.value):
                 variables.append(variable)
-            elif is_certain_change and _is_third_party(variable.module):
-                self._warn_once(
-                    f"your code changes {label}, which cannot be sent to volunteers. "
-                    "If the function needs that, do it in an initializer"
+            elif is_certain_change and not is_initialized and _is_third_party(variable.module):
+                raise _cannot_send(
+                    f"your code changes {label}, which cannot be sent. Do that in an initializer"
                 )
             elif not variable.is_in_place:
                 # An assigned value cannot be sent, so the site's other variables are dropped too. They may
@@ -304,6 +314,10 @@ class TaskState:
                 # `is_connected = True` without the connection.
                 return []
         return variables
+
+
+def _cannot_send(message: str) -> AskeeError:
+    return AskeeError("askee/cannot-send", message)
 
 
 def _may_use(package: str, imported: frozenset[str], names: set[str]) -> bool:

@@ -11,6 +11,7 @@ import hashlib
 import io
 import pathlib
 import pickle
+import sys
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -20,6 +21,7 @@ from .._guest import codec, wire
 from .._guest.wire import Call
 from .classes import members_of
 from .files import item_digest, item_path
+from .holders import find_holder, name_sentinels
 from .library_variables import scan_script
 from .modules import Modules
 from .own_state import OwnState, Trial
@@ -77,7 +79,9 @@ class Shipment:
         #: What the researcher's source text shows, such as its assignments to libraries' variables.
         self.script = scan_script()
         self._own_state = OwnState(modules, self.script, self._try_pickling)
-        self._task_state = TaskState(settings, self.script, modules, self.can_send)
+        self._task_state = TaskState(
+            settings, self.script, modules, self.can_send, initializer and initializer[0]
+        )
 
     def spread_start_times(self, call_count: int) -> None:
         """
@@ -160,10 +164,33 @@ class Shipment:
             pickler.dump(list(setup))
         except _PICKLING_ERRORS as error:
             raise self._explain_failure(error, pickler) from error
-        if not pickler.copied_sentinels.isdisjoint(self.modules.sentinels):
-            # A sentinel was pickled before the code that needs its module.
+        if pickler.copied_sentinels and self._find_sentinels(pickler.copied_sentinels):
             return self._pickle_body(calls)
         return file.getvalue(), pickler
+
+    def _find_sentinels(self, copied: set[int]) -> bool:
+        """
+        Looks up the names of bare objects that were pickled as copies. Returns whether any has one.
+
+        :raises AskeeError: `askee/cannot-send` if a library holds one of them without a name
+        """
+        modules = self.modules
+        tops = {name.partition(".")[0] for name in sys.modules.copy()} - {"builtins", "askee"}
+        libraries = {top for top in tops if modules.is_available(top) and modules.is_library(top)}
+        if copied.isdisjoint(modules.sentinels):
+            modules.sentinels |= {
+                key: name for key, name in name_sentinels(libraries).items() if key in copied
+            }
+        if not copied.isdisjoint(modules.sentinels):
+            return True
+        used = libraries & {name.partition(".")[0] for name in modules.imports}
+        if holder := find_holder(copied, used):
+            raise AskeeError(
+                "askee/cannot-send",
+                f"a value is a sentinel that {holder} holds, and a task would get a copy, which is another "
+                "object. Send a plain value such as None, and look up the sentinel in the function",
+            )
+        return False
 
     def dump(self, pickler: CallPickler, value: object) -> None:
         """

@@ -46,6 +46,7 @@ _POOL_PATCHES = {
 _PLOTTING_PATCHES = {"matplotlib": "plotting.patch_matplotlib"}
 _NETWORK_PATCHES = {"http.client": "network.patch_http", "socket": "network.patch_socket"}
 _FILE_PATCHES = {"mmap": "mapped_files.patch_mmap"}
+_REFUSALS = {"locale": "refusals.patch_locale", "numpy": "refusals.patch_numpy"}
 
 _is_installed = False
 
@@ -61,7 +62,7 @@ def install() -> None:
         # This is the native run that a task's results are compared with. Its Python lacks no modules.
         _install_patches(_POOL_PATCHES | _PLOTTING_PATCHES)
         return
-    _install_patches(_POOL_PATCHES | _PLOTTING_PATCHES | _NETWORK_PATCHES | _FILE_PATCHES)
+    _install_patches(_POOL_PATCHES | _PLOTTING_PATCHES | _NETWORK_PATCHES | _FILE_PATCHES | _REFUSALS)
     sys.meta_path.insert(0, _MissingModules())
     # Adds two functions that the sandbox's `os` lacks. The first reports a single processor, number 0.
     vars(os).setdefault("sched_getaffinity", lambda pid: {0})

@@ -1,8 +1,8 @@
 """
-A replaceable function that tells the stand-ins which code is the researcher's own.
+Replaceable functions that tell the stand-ins which code is the researcher's own, and how to fail it.
 
-The default suits a script. In a function's task, `_guest.batch` assigns its own version. So do not import it
-by name, but look it up at each use, as in `hooks.own_scopes()`.
+The defaults suit a script. In a function's task, `_guest.batch` assigns its own versions. So do not import
+them by name, but look them up at each use, as in `hooks.own_scopes()`.
 """
 
 from __future__ import annotations
@@ -37,5 +37,24 @@ def _script_scopes() -> list[Scope]:
     return scopes
 
 
+def _is_script_scope(scope: Scope) -> bool:
+    return not str(scope.get("__file__")).startswith(_RUNTIME_FOLDER) and any(
+        scope is own for own in _script_scopes()
+    )
+
+
+def _end_script(message: str) -> None:
+    import traceback
+
+    stack = "".join(traceback.format_stack()[:-1])
+    sys.stdout.flush()
+    os.write(2, f"Traceback (most recent call last):\n{stack}RuntimeError: {message}\n".encode())
+    os._exit(1)
+
+
+#: Whether these are the globals of the researcher's code.
+is_own: Callable[[Scope], bool] = _is_script_scope
+#: Fails the script or the call with a message, even if its code catches every exception.
+refuse: Callable[[str], None] = _end_script
 #: Returns the globals of the researcher's code, of which a worker process has its own copy.
 own_scopes: Callable[[], list[Scope]] = _script_scopes

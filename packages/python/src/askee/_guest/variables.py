@@ -1,0 +1,55 @@
+"""Notices for `observation` which environment variables code looks for in vain."""
+
+from __future__ import annotations
+
+import os
+
+from .callers import calling_frames, is_library, is_module_body
+
+# Importing `typing` would slow down the start of a small script.
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any
+
+    #: Gets a variable's name, the module that has read it, and the module that was being imported meanwhile.
+    #: A script or a function that was sent by value has no module.
+    Listener = Callable[[str, "str | None", "str | None"], None]
+
+#: These modules read a variable for their caller, as in `os.getenv` and `os.path.expandvars`.
+_READERS = (__name__, "os", "collections.abc", "posixpath", "ntpath")
+
+
+def watch_variables(listener: Listener) -> None:
+    """Replaces the dictionary behind `os.environ`, through which every way to read a variable goes."""
+    watched = _WatchedVariables(vars(os.environ)["_data"], listener)
+    for name in ("environ", "environb"):
+        if hasattr(os, name):
+            vars(getattr(os, name))["_data"] = watched
+
+
+class _WatchedVariables(dict):  # type: ignore[type-arg]
+    def __init__(self, variables: dict[Any, Any], listener: Listener) -> None:
+        super().__init__(variables)
+        self._listener = listener
+        #: The variables that have a default from `setdefault`, which a sent value would have overruled.
+        self._defaulted: set[object] = set()
+
+    def __getitem__(self, key: Any) -> Any:
+        if key not in self or key in self._defaulted:
+            self._record(key)
+        return super().__getitem__(key)
+
+    def _record(self, key: Any) -> None:
+        frames = calling_frames()
+        for frame in frames:
+            if frame.f_globals.get("__name__") not in _READERS:
+                break
+            if frame.f_code.co_name == "setdefault":
+                self._defaulted.add(key)
+            if frame.f_code.co_name in ("setdefault", "pop", "expanduser"):
+                return
+        if is_library(frame):
+            return
+        importing = next((one.f_globals["__name__"] for one in (frame, *frames) if is_module_body(one)), None)
+        self._listener(os.fsdecode(key), getattr(frame.f_globals.get("__spec__"), "name", None), importing)
