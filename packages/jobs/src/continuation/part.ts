@@ -1,4 +1,4 @@
-import type { CampaignOverviewView, CampaignSummaryView } from '@askee/client'
+import { type CampaignOverviewView, type CampaignSummaryView, findRejection } from '@askee/client'
 import { errorCode } from '@askee/core'
 import type { JobHost } from '../host.ts'
 import { CALL_RAISED, readCallResults } from '../python/answers.ts'
@@ -79,7 +79,8 @@ export class Part {
 
   /** Whether all these calls of a task have failed. A running or cancelled call has not. */
   async haveFailed(task: number, offsets: readonly number[]): Promise<boolean> {
-    const { result, state, failure } = await this.#task(task)
+    const { result, state, failure, rejections } = await this.#task(task)
+    if (offsets.every((offset) => findRejection(rejections, offset) !== undefined)) return true
     if (result === null) return state === 'undecidable' && failure !== undefined
     if (result.trap !== null || this.campaign.job?.format === 'task') return result.trap !== null
     const output = Buffer.concat(

@@ -113,20 +113,27 @@ export class JobQueue {
     const isMarked = fetched !== undefined && state?.phase !== 'running'
     journal.catalog.annotate(id, { ...change, ...(isMarked && { fetched }) })
     await this.refresh(id)
+    if (change.rejections?.some(({ reason }) => reason !== null)) this.#cancelAtFailureLimit(id)
   }
 
   /** Cancels the campaign's job if the effects include a failure that brings it to its `maxFailures`. */
   enforceFailureLimit({ signed: { id }, state }: Campaign, effects: readonly CoordinatorEffect[]): void {
-    const { journal, find, loop, clock } = this.#ctx
+    const { journal, find } = this.#ctx
     if (find(id) === undefined || state.phase === 'cancelled') return
     const entry = journal.catalog.get(id)
     const isFailure = (effect: CoordinatorEffect): boolean =>
       (effect.type === 'accepted' || effect.type === 'undecidable') &&
       hasTaskFailed(entry, state, state.tasks[effect.task] as TaskRecord)
-    if (!entry.job?.maxFailures || !effects.some(isFailure)) return
-    const parts = this.campaignsOf(entry.job.id ?? id).filter((one) => one.state !== 'cancelled')
+    if (entry.job?.maxFailures && effects.some(isFailure)) this.#cancelAtFailureLimit(id)
+  }
+
+  #cancelAtFailureLimit(id: CampaignId): void {
+    const { journal, find, loop, clock } = this.#ctx
+    const { job } = journal.catalog.get(id)
+    if (!job?.maxFailures) return
+    const parts = this.campaignsOf(job.id ?? id).filter((one) => one.state !== 'cancelled')
     const failed = parts.reduce((sum, { outcomes }) => sum + (outcomes?.failed ?? 0), 0)
-    if (failed < entry.job.maxFailures) return
+    if (failed < job.maxFailures) return
     const reason = `stopped after ${formatCount(failed, 'failed task')}`
     for (const part of parts.flatMap((one) => find(one.id) ?? []))
       loop.post(part, { type: 'cancelled', now: clock.now(), reason })

@@ -10,7 +10,7 @@ import type { TaskFunction } from './support/function-executor.ts'
 
 const JOURNAL = 'journal.db'
 const DROP_ORPHANS =
-  'DROP TRIGGER campaign_created; DROP TRIGGER campaign_deleted; DROP TABLE orphans; DROP TABLE calls; DROP TABLE call_keys;'
+  'DROP TRIGGER campaign_created; DROP TRIGGER campaign_deleted; DROP TABLE orphans; DROP TABLE calls; DROP TABLE call_keys; DROP TABLE task_rows; DROP TABLE rejections;'
 let cluster: Cluster
 beforeEach(() => {
   cluster = new Cluster()
@@ -88,6 +88,20 @@ it('CMP-18 counts the failures of all campaigns of a job towards its limit', asy
   expect(summaryOf(requester, waiting)?.stalled).toBe('no-volunteers')
   await requester.submit(request({ e: 4 }, { job }))
   expect((await requester.wait(waiting)).cancelled).toBe('stopped after 3 failed tasks')
+})
+
+it('WSM-12 counts a rejected result as a failure, also towards the limit, until that is withdrawn', async () => {
+  const { requester, id } = await finishCampaign()
+  const job = { id, maxFailures: 3 }
+  const waiting = await requester.submit(request({ d: 0 }, { job, purpose: 'no volunteer' }))
+  await requester.annotate(id, {
+    job: { maxFailures: 3 },
+    rejections: [{ task: 0, call: 1, reason: 'lacked a file' }],
+  })
+  expect(requester.task(id, 0).rejections).toEqual([{ call: 1, reason: 'lacked a file' }])
+  expect((await requester.wait(waiting)).cancelled).toBe('stopped after 3 failed tasks')
+  await requester.annotate(id, { rejections: [{ task: 0, call: 1, reason: null }] })
+  expect(summaryOf(requester, id)?.outcomes).toMatchObject({ succeeded: 1, failed: 2 })
 })
 
 it('STO-2 CMP-18 finds the failures in a journal without a job catalog', async () => {

@@ -67,7 +67,7 @@ def refuse_own_registration(kind: type, is_library: Callable[[object], bool]) ->
             raise AskeeError(
                 "askee/cannot-send",
                 f"your {owner.__name__}.{name} has registered the class {kind.__name__} in {holder}, and "
-                "does not run in a task. Move the class to a module, or register it in an initializer instead",
+                "does not run in a task. Move the class to a module, or register it in an initializer",
             )
 
 
