@@ -135,7 +135,7 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
     ['c.txt', "used c.txt, which in a task is the file from FOLDER/ref/c.txt, and not this folder's c.txt"],
     [
       'a.csv',
-      'n=2 used a.csv, which in a task is the file from data/a.csv, although this folder has no a.csv',
+      'n=2: used a.csv, which in a task is the file from data/a.csv, although this folder has no a.csv',
     ],
     ['r.csv', undefined],
     ['invented.csv', undefined],

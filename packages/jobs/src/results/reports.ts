@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import type { ProgramOutput, TaskReport } from '@askee/wasi'
-import { type JobNotice, note, warning } from '../events.ts'
+import { type JobNotice, note } from '../events.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import type { RunRecordEntry } from './record.ts'
@@ -30,8 +30,6 @@ export function observeStored({ report, files = [] }: NonNullable<RunRecordEntry
 interface Findings {
   /** The task's name, escaped. */
   readonly name: string
-  /** Describes its use of a sent file by a name that this computer does not have. */
-  readonly alias: string | undefined
   /** The first path that it missed, and the first file that it left behind. */
   readonly missed: string | undefined
   readonly left: string | undefined
@@ -64,7 +62,6 @@ export class TaskReports {
     )
     this.#findings.set(task, {
       name: this.#nameOf(resultName),
-      alias: paths?.findAlias(moved),
       missed: missed[0],
       left: left[0],
       isTruncated:
@@ -99,10 +96,6 @@ export class TaskReports {
       const more = others.length > 0 ? ` and ${formatCount(others.length, 'other task')}` : ''
       if (first !== undefined) context.emit(describe(first.name + more, first))
     }
-    emitOnce(
-      ({ alias }) => alias,
-      (tasks, { alias }) => warning('missing-file', `${tasks} ${alias}`),
-    )
     emitOnce(
       ({ missed }) => options.isStaging && missed,
       (tasks, { missed = '' }) =>

@@ -137,17 +137,6 @@ export class UnsentPaths {
     return escapeTerminalText(`${[...causes].join('; it also ')}; ${remedy}`)
   }
 
-  /** Describes the first of the base names that a task has used although the working directory has no such file. */
-  findAlias(moved: readonly string[]): string | undefined {
-    for (const name of moved) {
-      const source = this.#common.sourceOf(name)
-      if (!source || !isWithin(source, this.#root) || tryRealPath(join(this.#root, name))) continue
-      const text = `used ${name}, which in a task is the file from ${this.#quote(source)}, although this folder has no ${name}. Use the file's own path`
-      return escapeTerminalText(text)
-    }
-    return undefined
-  }
-
   *#listCauses(report: TaskReport, files: TaskFiles): Generator<string | undefined> {
     const { missed = [], listed = [], moved = [], variables = [] } = report
     for (const path of missed) {
@@ -161,16 +150,17 @@ export class UnsentPaths {
         yield `read the environment variable ${name}, which is set on this computer but was not sent. If volunteers may see its value, ${this.#common.wording.sendVariable(name)}`
   }
 
-  /** Describes a base name under which a task has another file than the working directory. */
+  /** A file from outside the working directory has no other name in a task, so it counts only if it hides a local one. */
   #explainBaseName(name: string): string | undefined {
     const source = this.#common.sourceOf(name)
     if (source === undefined || this.#isAbsent(join(this.#root, name))) return undefined
     const local = tryRealPath(join(this.#root, name))
-    if (local === undefined || local === tryRealPath(source)) return undefined
-    const remedy = isWithin(source, this.#root)
-      ? this.#advise(local, this.#common.wording.addFile(name))
-      : 'Rename one of them'
-    return `used ${name}, which in a task is the file from ${this.#quote(source)}, and not this folder's ${name}. ${remedy}`
+    const isInside = isWithin(source, this.#root)
+    if (local === tryRealPath(source) || (local === undefined && !isInside)) return undefined
+    const start = `used ${name}, which in a task is the file from ${this.#quote(source)}`
+    if (local === undefined) return `${start}, although this folder has no ${name}. Use the file's own path`
+    const remedy = isInside ? this.#advise(local, this.#common.wording.addFile(name)) : 'Rename one of them'
+    return `${start}, and not this folder's ${name}. ${remedy}`
   }
 
   /** Describes a withheld file of a function's package, or a subfolder that has one. */
