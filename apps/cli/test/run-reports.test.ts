@@ -257,6 +257,19 @@ it.runIf(program && process.platform !== 'win32')(
   },
 )
 
+it.runIf(program && process.platform !== 'win32')(
+  'WSM-12 a sent file that both the task and its native run change is no difference',
+  async () => {
+    const { run, write, at } = await createStudy({ 'study/a': 'old', 'study/b': 'old' }, () => [])
+    write('study/p.wasm', program as Uint8Array)
+    write('native', '#!/bin/sh\nprintf new >a')
+    const options = { all: true, sweep: [], files: ['a', 'b'], compareWith: at('native') }
+    expect((await run({ ...options, compare: 'error' }, 'p.wasm', ['put', 'a'])).text).toContain(
+      'native run: no difference',
+    )
+  },
+)
+
 describe.runIf(program && process.platform !== 'win32')('a program that opens a fixed name', () => {
   const paths = ['runs/a/model.in', 'runs/b/model.in', 'runs/a/model.cfg', 'runs/b/model.cfg']
   const start = async (name: string, files: string[]) => {

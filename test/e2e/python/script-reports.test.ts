@@ -20,7 +20,7 @@ const CASES = {
   database: 'import sqlite3; sqlite3.connect("old.db").close(); os.remove("old.db")',
   variable: 'os.getenv("PATH"); os.getenv("NO_SUCH_VARIABLE")',
   locale: 'import locale; locale.setlocale(locale.LC_ALL, "")',
-  home: 'open(os.path.expanduser("~/table.csv"), "w").close()',
+  home: 'open(os.path.expanduser("~/table.csv"), "w").close(); open("/tmp/table.csv", "w").close()',
 }
 const SCRIPT = `import datetime, glob, gzip, logging, os, pathlib, sys, tempfile, time
 HERE = pathlib.Path(__file__).resolve().parent
@@ -80,5 +80,5 @@ it('WSM-12 the observer leaves no trace in warnings, tracebacks and files', () =
   const { stderr = '' } = results.get('case=error') ?? {}
   expect(stderr).toMatch(/^s\.py:5: DeprecationWarning/)
   expect(stderr.match(/(?<=File ")[^"]+/g)).toEqual(['<string>', 's.py'])
-  expect([...results.values()].flatMap(({ files }) => files)).toEqual(['a.gz'])
+  expect([...results.values()].flatMap(({ files }) => files)).toEqual(['a.gz', 'home/table.csv'])
 })

@@ -129,7 +129,7 @@ export const preparedProgramSchema = z.object({
   kind: z.enum(['program', 'task']),
   /** The network functions that the program imports. Tasks have no network. */
   networkFunctions: z.array(z.string()),
-  /** Warnings that the program's tasks may give wrong results, each with a remedy. */
+  /** Always empty. */
   warnings: z.array(z.string()),
 })
 

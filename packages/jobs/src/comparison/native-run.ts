@@ -127,8 +127,12 @@ function cleanUpEvenOnExit(cleanUp: () => void): Disposable {
   return { [Symbol.dispose]: dispose }
 }
 
-/** @returns the paths of the files */
-async function placeFiles(folder: string, command: NativeCommand, signal: AbortSignal): Promise<Set<string>> {
+/** @returns the state of each file, by its path */
+async function placeFiles(
+  folder: string,
+  command: NativeCommand,
+  signal: AbortSignal,
+): Promise<Map<string, string>> {
   const files = new Map([...command.shared, ...command.files].map((file) => [file.path, file]))
   for (const [path, file] of files) {
     signal.throwIfAborted()
@@ -144,20 +148,30 @@ async function placeFiles(folder: string, command: NativeCommand, signal: AbortS
     const source = 'bytes' in file || !command.linksShared ? command.sourceOf?.(path) : undefined
     const original = source === undefined ? undefined : statSync(source, { throwIfNoEntry: false })
     if (original) await utimes(target, original.atime, original.mtime)
+    // Otherwise a write in the same tick of the clock would not show.
+    else if ('bytes' in file) await utimes(target, 0, 0)
   }
   for (const path of command.folders ?? []) await mkdir(join(folder, path), { recursive: true })
-  return new Set(files.keys())
+  return new Map(files.keys().map((path) => [path, stateOf(join(folder, path))]))
 }
 
-/** Reads the files below a folder, if it exists, except those in `given`. @throws Error if they are too large to compare */
+/** Returns a text that changes if the file is written or replaced. */
+function stateOf(path: string): string {
+  const { ino, size, mtimeMs } = tryStat(path) ?? {}
+  return [ino, size, mtimeMs].join()
+}
+
+/** Reads the files below a folder, if it exists, except the unchanged ones of `given`. @throws Error if they are too large to compare */
 export async function readCreatedFiles(
   folder: string,
-  given: ReadonlySet<string> = new Set(),
+  given: ReadonlyMap<string, string> = new Map(),
 ): Promise<ProgramFile[]> {
   const entries = tryStat(folder) ? await readdir(folder, { recursive: true, withFileTypes: true }) : []
   const paths = entries
     .map(({ parentPath, name }) => relative(folder, join(parentPath, name)).replaceAll(sep, '/'))
-    .filter((path) => !given.has(path) && tryStat(join(folder, path))?.isFile())
+    .filter(
+      (path) => tryStat(join(folder, path))?.isFile() && given.get(path) !== stateOf(join(folder, path)),
+    )
   if (totalSize(paths.map((path) => join(folder, path))) > MAX_COMPARED_BYTES) throw new Error(TOO_LARGE)
   const files: ProgramFile[] = []
   for (const path of paths) files.push({ path, bytes: await readFile(join(folder, path)) })

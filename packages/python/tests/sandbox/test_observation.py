@@ -65,6 +65,31 @@ class Observation(unittest.TestCase):
             (result,) = askee.map(use, [data], files=[data], **LOCAL)
         self.assertEqual((result.value, result.files), ([("a.txt", 3)], {"data/out/b": b"b"}))
 
+    def test_each_call_changes_its_own_copy_of_a_sent_file(self):
+        with tempfile.TemporaryDirectory() as folder:
+            log = pathlib.Path(folder, "log")
+            log.write_text("0")
+
+            def append(text):
+                with open("log", "r+") as file:
+                    before = file.read()
+                    file.write(text)
+                return before
+
+            results = askee.map(append, ["a", "b"], files=[log], batch_size=2, **LOCAL)
+            found = [(result.value, result.files) for result in results]
+        self.assertEqual(found, [("0", {"log": b"0a"}), ("0", {"log": b"0b"})])
+
+    def test_files_of_the_home_folder_come_back_without_caches(self):
+        def save(name):
+            import matplotlib.pyplot as plt
+
+            plt.figure().savefig(pathlib.Path.home() / ".cache" / "figure.png")
+            (pathlib.Path.home() / name).write_text(name)
+
+        results = askee.map(save, ["a", "b"], batch_size=2, **LOCAL)
+        self.assertEqual([result.files for result in results], [{"home/a": b"a"}, {"home/b": b"b"}])
+
 
 if __name__ == "__main__":
     unittest.main()
