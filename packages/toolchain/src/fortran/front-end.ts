@@ -32,7 +32,7 @@ const FLANG_SOURCE: PinnedSource = {
 }
 
 /** Increase it after changing the generated code in ir.ts, or a flag in this folder, so that cached objects are replaced. */
-const CODE_REVISION = 2
+const CODE_REVISION = 3
 
 /** The 32-bit target of flang that aligns 64-bit values as WebAssembly does. */
 const TARGET = ['-fc1', '-triple', 'i686-w64-windows-gnu']

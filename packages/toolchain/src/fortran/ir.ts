@@ -156,13 +156,15 @@ function replaceTrampolines(ir: string): string {
       .replace('\n', () => `\n${entry}`)
       .replace(/^(?= {2}ret )/gm, () => exit)
   })
-  if (procedures.size === 0) return ir
+  // WebAssembly refuses the attribute `nest`, which only optimization would remove otherwise.
+  const plain = text.replace(/\bptr nest\b(?= %\d)/g, 'ptr')
+  if (procedures.size === 0) return plain
   const headers = text.matchAll(/^define (?:internal )?(.*) @([^(]+)\((.*)ptr nest %\d+\)/gm)
   const thunks = Array.from(headers, ([, type = '', name = '', parameters = '']) =>
     procedures.has(name) ? defineThunks(type, name, parameters) : '',
   )
   const reserve = 'declare i32 @_FortranAskee_reserve_closure(ptr, i32)\n'
-  return [text.replace(/\bptr nest\b(?= %\d)/g, 'ptr'), reserve, ...thunks].join('')
+  return [plain, reserve, ...thunks].join('')
 }
 
 /** @param parameters those before the host's frame, each followed by a comma */
