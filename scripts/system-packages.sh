@@ -33,8 +33,8 @@ if [ "$(dpkg-query --show --showformat='${db:Status-Status}\n' "${packages[@]}" 
   DEBIAN_FRONTEND=noninteractive apt-get -qq install --yes --no-install-recommends "${packages[@]}"
 fi
 
-# Debian has neither PowerShell nor Kubo, which is the standard libp2p relay of the tests.
-for entry in pwsh:powershell=7.6.6 ipfs:kubo=0.40.1; do
+# Debian has neither PowerShell nor Kubo, which is the standard libp2p relay of the tests, and only an old gfortran.
+for entry in pwsh:powershell=7.6.6 ipfs:kubo=0.40.1 gfortran:gfortran=16.2.0; do
   program=${entry%%:*}
   command -v "$program" >/dev/null && continue
   micromamba create --yes --quiet --prefix "/opt/askee-$program" --override-channels --channel conda-forge "${entry#*:}"
