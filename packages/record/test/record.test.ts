@@ -160,7 +160,7 @@ describe('a record', () => {
       { path: 'small', size: 3 },
       { path: 'twin', size: 3, sameAs: 1 },
     ]
-    const { index, offsets, size } = computeImageLayout(listed)
+    const { index, offsets, size } = computeImageLayout(listed.map((one) => ({ ...one, modified: 1e12 })))
     const { layout } = await split('shared', inMemory(Buffer.concat([index], size)), true)
     expect(layout.files).toEqual([
       { name: 'small', size: 3, at: offsets[1] },

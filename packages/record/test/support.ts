@@ -56,8 +56,9 @@ export interface Job {
 }
 
 export function inputOf(word: string, data = `the data of ${word}\n`): Uint8Array {
-  const files = [{ path: 'folder/data.txt', bytes: Buffer.from(data) }]
-  return encodeProgramInput({ args: ['job', word], stdin: Buffer.from(word), files, seed: new Uint8Array(8) })
+  const files = [{ path: 'folder/data.txt', bytes: Buffer.from(data), modified: 1e12 }]
+  const seed = new Uint8Array(8)
+  return encodeProgramInput({ args: ['job', word], stdin: Buffer.from(word), files, seed, date: 2e12 })
 }
 
 export function signJob(module: Uint8Array, inputs: readonly Digest[], resources = LIMITS): SignedManifest {

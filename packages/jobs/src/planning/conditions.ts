@@ -53,7 +53,8 @@ export class ConditionSource {
    * computer on an earlier day keeps its seed, but gets the date of the job's other tasks.
    */
   resume(entry: RunRecordEntry | undefined, work: string): TaskConditions {
-    if (entry?.conditions?.work !== work) return this.create()
+    // The work is empty if a large input was tried on this computer without being hashed.
+    if (entry?.conditions === undefined || ![work, ''].includes(entry.conditions.work)) return this.create()
     const { conditions, campaign, idempotencyKey } = entry
     const wasSent = campaign !== '' || idempotencyKey !== undefined
     return wasSent || this.#isToday(conditions.date)
