@@ -145,16 +145,14 @@ class Rounds(unittest.TestCase):
 
             same = logged(lambda x: x)
             print("five rounds:", [compared(same) for _ in range(5)])
-            print("with compare='error':", compared(same, compare="error"))
             print("a larger item:", compared(same, 9))
             print("that item again:", compared(same, 9))
             print("a smaller item:", compared(same, 3))
             differing = logged(lambda x: "SANDBOX" in os.environ)
-            print("five rounds that differ:", [compared(differing) for _ in range(5)])
+            print("five rounds that differ:", [compared(differing, compare="warn") for _ in range(5)])
         """
         expected = [
             "five rounds: [1, 1, 1, 1, 0]",
-            "with compare='error': 1",
             "a larger item: 1",
             "that item again: 1",
             "a smaller item: 0",

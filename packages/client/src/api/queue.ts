@@ -37,6 +37,8 @@ export const jobLabelsSchema = z.object({
   receivedDates: z.enum(['some', 'all']).exactOptional(),
   /** Set once the client has looked up on its computer all that the tasks have missed. */
   isReportChecked: z.boolean().exactOptional(),
+  /** The difference from a native run that has stopped the job. No reader hands out the results until it is empty again. */
+  difference: z.string().max(MAX_PATH_LENGTH).exactOptional(),
 })
 export type JobLabelsView = z.output<typeof jobLabelsSchema>
 

@@ -126,6 +126,8 @@ const reusedCampaignSchema = z.object({
   hasSameSeed: z.boolean(),
   /** Whether a value that depends on the date is accepted. */
   acceptsDates: z.boolean(),
+  /** The campaign's label of that name. */
+  difference: z.string().exactOptional(),
   tasks: z.array(
     z.object({
       index: z.int(),

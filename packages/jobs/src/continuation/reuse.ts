@@ -92,6 +92,7 @@ export function describeReuse(
     hasSameSeed,
     // A value that depends on the date serves only to complete an interrupted run.
     acceptsDates: campaign.job?.receivedDates === undefined,
+    ...(campaign.job?.difference && { difference: campaign.job.difference }),
     tasks,
   }
 }

@@ -13,7 +13,7 @@ from ._client import interrupts as _interrupts
 from ._client.api import Report
 from ._client.progress import Progress
 from ._client.queue import Queued
-from ._errors import AskeeError, TaskFailed, escape_controls, ignoring, with_keywords
+from ._errors import AskeeError, TaskFailed, escape_controls, ignoring, overturned, with_keywords
 from ._program import ProgramOutput, read_output
 
 _LOG = logging.getLogger("askee")
@@ -101,11 +101,6 @@ class Result:
         for warning, filename, line in self._warnings:
             warnings.warn_explicit(warning, type(warning), filename, line, "__main__", registry)
 
-    def _correct(self, right: Result) -> None:
-        """Copies the corrected result `right` into this object, which the user's code already holds."""
-        _LOG.warning("corrected result %d: the earlier one came from volunteers that were caught lying", self.index)
-        vars(self).update(vars(right))
-
     @property
     def output(self) -> bytes:
         """
@@ -154,7 +149,6 @@ class Campaign(Iterator[Result], Queued):
         self._resend: Callable[[], object] | None = None
         self._lost_blocks: list[str] = []
         self._given: set[int] = set()
-        self._yielded: weakref.WeakValueDictionary[int, Result] = weakref.WeakValueDictionary()
         self._corrected: set[tuple[int, str | None]] = set()
         self._is_over = False
         self._results: Iterator[Result] | None = None
@@ -176,17 +170,15 @@ class Campaign(Iterator[Result], Queued):
     @_interrupts.reporting_interrupts()
     def __next__(self) -> Result:
         try:
-            while True:
-                given = len(self._given)
-                result = self.next_update()
-                if result is None:
-                    raise StopIteration
-                if len(self._given) > given:
-                    self._yielded[result.index] = result
-                    if self.progress is not None:
-                        self.progress.update(done=1)
-                    return result
-                self._yielded.get(result.index, result)._correct(result)
+            given = len(self._given)
+            result = self.next_update()
+            if result is None:
+                raise StopIteration
+            if len(self._given) == given:
+                raise overturned(result.index)
+            if self.progress is not None:
+                self.progress.update(done=1)
+            return result
         finally:
             self._clear_progress()
 

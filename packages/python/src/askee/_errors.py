@@ -36,7 +36,15 @@ class RemoteError(TaskFailed):
 
 
 class ResultDiffers(TaskFailed):
-    """With `compare="error"`: a function's result differs from the one that your own Python computes."""
+    """The job has stopped, because a value differs from the one that your own Python computes."""
+
+
+def overturned(index: int) -> AskeeError:
+    return AskeeError(
+        "askee/overturned",
+        f"the result of item {index}, which your code has already received, came from volunteers that were caught "
+        "lying. Discard what was computed from it, and run the job again",
+    )
 
 
 class ResultDiffersWarning(RuntimeWarning):

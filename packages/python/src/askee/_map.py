@@ -32,7 +32,7 @@ def map(  # type: ignore[misc]
     local: bool = False,
     batch_size: int | None = None,
     progress: bool = True,
-    compare: str | bool = "warn",
+    compare: str | bool = "error",
     compare_seconds: float = COMPARE_SECONDS,
     max_workers: int | None = None,
     initializer: Callable[..., object] | None = None,
@@ -86,7 +86,7 @@ def map(  # type: ignore[misc]
     :param batch_size: the number of calls in one task. By default each volunteer gets about four tasks
     :param progress: whether to show a progress bar in a terminal or a notebook
     :param compare: up to four items of a function also run in your own Python. If a result differs by more than
-        rounding, `warn` issues a `ResultDiffersWarning`, and `error` fails the item. `off` runs nothing here
+        rounding, `error` stops the job with `ResultDiffers`, and `warn` delivers it with a warning. `off` runs nothing here
     :param compare_seconds: the time limit of that run
     :param max_workers: the maximum number of tasks into which a function's items are batched
     :param initializer: called with `initargs` once in each task, before its items
@@ -129,8 +129,8 @@ def map(  # type: ignore[misc]
     if options.modules or runtime is not None or local or batch_size is not None:
         text = "modules=, runtime=, local= and batch_size= are for functions. To try a program here: askee run --local"
         raise AskeeError("askee/option", text)
-    if initializer is not None or max_workers is not None or compare == "error":
-        raise AskeeError("askee/option", "initializer=, max_workers= and compare= are for functions. For a program: askee run --compare-with")
+    if initializer is not None or max_workers is not None:
+        raise AskeeError("askee/option", "initializer= and max_workers= are for functions")
     return ProgramResults(program, given, words, placeholder, options)
 
 

@@ -120,6 +120,7 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
     def terminate(self) -> None:
         """Shows the comparison's summary when a loop ends. The executor stays open for the next loop."""
         self._executor._conclude()
+        self._executor._assert_valid()
 
     def abort_everything(self, ensure_ready: bool = True) -> None:
         """Cancels the calls of a loop that has failed. Later loops get a new executor."""

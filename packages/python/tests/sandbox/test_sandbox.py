@@ -32,11 +32,11 @@ SAME_SEED = {"idempotency_key": "k"}
 
 class Sandbox(unittest.TestCase):
     def test_a_different_value_is_flagged(self):
-        with self.assertWarnsRegex(askee.ResultDiffersWarning, "wasi"):
+        with self.assertRaisesRegex(askee.ResultDiffers, "wasi"):
             askee.map(lambda _: sys.platform, [0], **LOCAL).values()
 
     def test_a_crash_of_the_native_run_is_flagged(self):
-        with self.assertWarnsRegex(askee.ResultDiffersWarning, "ended with code 3"):
+        with self.assertRaisesRegex(askee.ResultDiffers, "ended with code 3"):
             askee.map(lambda n: n if sys.platform == "wasi" else os._exit(n), [3], **LOCAL).values()
 
     def test_results_and_files_do_not_depend_on_batches(self):

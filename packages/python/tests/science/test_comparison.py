@@ -159,15 +159,18 @@ class ScriptState(unittest.TestCase):
         script = """
             import library, threading, time
 
-            options = {"local": True, "modules": ["library"], "compare": "error"}
+            options = {"local": True, "modules": ["library"]}
             library.scale(2)
             results, executor = askee.map(library.f, [3], **options), askee.Executor(**options)
             library.scale(1)
-            print(next(results).error)
+            try:
+                next(results)
+            except askee.ResultDiffers as error:
+                print(str(error).splitlines()[0])
             library.scale(5)
             future = executor.submit(library.f, 3)
             library.scale(1)
-            print(future.exception())
+            print(str(future.exception()).splitlines()[0])
             executor.shutdown()
             lock = threading.Lock()
             lock.acquire()
@@ -243,9 +246,9 @@ class NativeRun(unittest.TestCase):
                     "sum": sum(range(n)) % 2 ** (32 if "SANDBOX" in os.environ else 64),
                 }
 
-            results = askee.map(total, [1, 2, 3, 4, 10**5], local=True)
+            results = askee.map(total, [1, 2, 3, 4, 10**5], local=True, compare="warn")
             print(len(results.values()), results.comparison["summary"], *warned, sep="\\n")
-            with askee.Executor(local=True, compare="error") as executor:
+            with askee.Executor(local=True) as executor:
                 print(type(executor.submit(total, 10**5).exception()).__name__)
         """
         count, summary, warning, error = run(script)
@@ -258,7 +261,7 @@ class NativeRun(unittest.TestCase):
     def test_none_differs_from_a_value_and_is_not_compared_with_none(self):
         script = """
             for function in (lambda n: None if "SANDBOX" in os.environ else "4", lambda n: None):
-                results = askee.map(function, [1], local=True)
+                results = askee.map(function, [1], local=True, compare="warn")
                 print(results.values(), results.comparison["summary"])
         """
         different, alike = run(script)
@@ -279,13 +282,13 @@ class NativeRun(unittest.TestCase):
                     lambda n: n if "SANDBOX" in os.environ or n < 3 else crash(),
                     [1, 2, 3],
                     local=True,
-                    compare="error",
+                    compare="warn",
                 )
-                print([result.error for result in results], results.comparison["summary"])
+                print(results.values(), warned[-1], results.comparison["summary"])
         """
         for line, ending in zip(run(script), ("code 0", "SIGSEGV")):
             self.assertRegex(
-                line, rf"None, None, .item 2 .* is 3 .*ended with {ending}.*Compared 2 of 3 .* 1 differed"
+                line, rf"1, 2, 3. item 2 .* is 3 .*ended with {ending}.*Compared 2 of 3 .* 1 differed"
             )
 
     def test_a_kill_a_crash_before_the_calls_and_a_crash_on_both_sides_are_not_compared(self):
@@ -315,6 +318,7 @@ class NativeRun(unittest.TestCase):
                 lambda _: "SANDBOX" in os.environ or "-FMA" in os.environ.get("GLIBC_TUNABLES", ""),
                 [0],
                 local=True,
+                compare="warn",
             ).values()
             print(*warned)
         """

@@ -65,6 +65,8 @@ export interface JobLabels {
   readonly receivedDates?: 'some' | 'all'
   /** Set once the client has looked up on its computer all that the tasks have missed. */
   readonly isReportChecked?: boolean
+  /** The difference from a native run that has stopped the job. Empty once it no longer stands. */
+  readonly difference?: string
 }
 
 /** Each task's name, or null if a later campaign of the job has a task with that name, which replaces it. */

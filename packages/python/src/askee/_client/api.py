@@ -70,6 +70,8 @@ class ReusedCampaign(TypedDict):
     hasSameSeed: bool
     #: Whether a value that depends on the date is accepted.
     acceptsDates: bool
+    #: The campaign's label of that name.
+    difference: NotRequired[str]
     tasks: list[ReusedTask]
 
 
@@ -116,6 +118,8 @@ class JobLabels(TypedDict, total=False):
     format: OutputFormat
     #: Nonzero exit codes that count as success.
     okExit: list[int]
+    #: The difference from a native run that has stopped the job. Empty once it no longer stands.
+    difference: str
     #: The warnings about paths that tasks lacked. Absent if the client has looked up no path.
     isReportChecked: bool
 

@@ -26,6 +26,8 @@ _BATCH_BYTES = 16 * 1024 * 1024
 #: Enough to balance the load between fast and slow volunteers. More would waste time, since each task starts
 #: an interpreter.
 _TASKS_PER_VOLUNTEER = 4
+#: Beside batches of this many calls, the start of one more interpreter costs little.
+_LARGE_BATCH = 100
 
 
 @dataclass(frozen=True)
@@ -95,6 +97,26 @@ def make_batches(shipment: Shipment, items: Sequence[Item], size: int) -> list[B
     batches = _pack(shipment, items, size)
     shared = shared_values(shipment, batches)
     return [part for batch in batches for part in _split(shipment, batch, shared)]
+
+
+def put_first(shipment: Shipment, batches: list[Batch], urgent: Sequence[Item], may_add: bool) -> list[Batch]:
+    """
+    Arranges batches so that a few items are computed before the others.
+
+    :param may_add: whether those items may leave large batches for one of their own
+    """
+    indexes = {item.index for item in urgent}
+
+    def has_none(batch: Batch) -> bool:
+        return indexes.isdisjoint(item.index for item in batch.items)
+
+    if not (urgent and may_add and len(batches[0].items) >= _LARGE_BATCH):
+        return sorted(batches, key=has_none)
+    arranged = _pack(shipment, sorted(urgent, key=lambda item: item.index), len(urgent))
+    for batch in batches:
+        rest = [item for item in batch.items if item.index not in indexes]
+        arranged += [batch] if has_none(batch) else _pack(shipment, rest, len(batch.items))
+    return arranged
 
 
 def pack_separately(shipment: Shipment, items: Sequence[Item]) -> list[Batch]:

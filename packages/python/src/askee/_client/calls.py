@@ -6,7 +6,7 @@ A group is all calls of a `map`, or those that an executor has gathered. `Calls`
 1. `preparation` packs the calls into batches.
 2. `GroupCampaigns` supplies the results that earlier runs of the script have left. These come first.
 3. `_Rounds`, below, sends the other calls or runs them locally, and repeats batches where needed.
-4. `Sample` compares some results with a native run, before the script gets them.
+4. `Sample` compares some results with a native run, before the script gets any.
 5. `history` remembers what the group has cost, to size the function's later batches.
 """
 
@@ -23,6 +23,7 @@ from .._guest.wire import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY
 from .._shipping.shipment import Shipment
 from .answers import has_answers, read_answers
 from .batches import Batch, Item, choose_batch_size, make_batches, pack_separately
+from .comparison.difference_label import create_error, store_difference
 from .comparison.sample import Sample
 from .group_campaigns import GroupCampaigns
 from .history import remember
@@ -64,6 +65,9 @@ class Calls:
         self._sample: Sample | None = None
         #: The results that are being compared, stored so that an interruption loses none.
         self._unchecked: list[Result] | None = None
+        #: The results that wait for the comparison's verdicts, by position.
+        self._held: dict[int, Result] = {}
+        self._has_stopped = False
 
         # These steps check the options, so they apply to an empty group too. A local job has no submitter.
         submitter = None if job.options.local else job.create_submitter()
@@ -76,6 +80,7 @@ class Calls:
         self._rounds = _Rounds(self._campaigns, runtime, self._shipment)
         if not items:
             return
+        self._stop_if_different()
 
         prepared, batches = prepare(items, job, submitter, runtime, files, self._shipment)
         self._rounds.prepared = prepared
@@ -98,29 +103,47 @@ class Calls:
         """
         Waits for the next batch to finish and returns its results. Returns None after the last batch.
 
-        The list is empty if the batch must be sent again. A batch is returned again if its earlier results
-        turn out to be wrong and are corrected. This method may be called again after an interruption.
+        The list is empty if the batch must be sent again, or must wait for the sampled calls. A batch is
+        returned again if its earlier results turn out to be wrong and are corrected. This method may be
+        called again after an interruption.
+
+        :raises ResultDiffers: if a value of the job differs from the native one
         """
+        self._stop_if_different()
         if self._unchecked is None:
             self._unchecked = self._receive()
-        if self._unchecked is None:
-            self._finish()
-            return None
-        results = [self._check(result) for result in self._unchecked]
+        is_over = self._unchecked is None
+        checked = [self._check(result) for result in self._unchecked or ()]
         if self._campaigns is not None:
-            store_rejections(self._campaigns.submitter.agent, results)
+            store_rejections(self._campaigns.submitter.agent, checked)
+        self._held.update((result.index, result) for result in checked)
         self._unchecked = None
+        self._stop_if_different()
+        if not self._held:
+            if is_over:
+                self._finish()
+            return None if is_over else []
+        if self._job.options.compare == "error":
+            if not is_over and self._sample is not None and self._sample.is_pending():
+                return []
+            self._job.comparison.wait_for_samples_before(next(iter(self._items)))
+        self._review_earlier_difference()
+        self._stop_if_different()
+        results, self._held = list(self._held.values()), {}
         self._note_delivery(results)
         return results
 
     def cancel(self, reason: str) -> None:
         self._rounds.is_cancelled = True
+        self.stop_comparing()
+        if self._campaigns is not None:
+            self._campaigns.cancel(reason)
+
+    def stop_comparing(self) -> None:
         # The reading thread may set `_sample` to None meanwhile.
         sample = self._sample
         if sample is not None:
             sample.stop()
-        if self._campaigns is not None:
-            self._campaigns.cancel(reason)
 
     def schedule(self, change: dict[str, int]) -> None:
         """Changes the priority of all campaigns, including later ones, or whether they are on hold."""
@@ -166,12 +189,39 @@ class Calls:
     def _check(self, result: Result) -> Result:
         """Returns the result, with a warning or as a failure if it cannot be trusted."""
         result = self._job.unsent_paths.check(result)
-        if result._rejection is not None:
-            return result
+        is_rejected = result._rejection is not None
         is_comparable = self._campaigns is None or result.index not in self._campaigns.incomparable
-        if self._sample is not None and is_comparable:
-            result = self._sample.check(result)
-        return self._job.check_streams(result)
+        if self._sample is not None:
+            result = self._sample.check(result, is_comparable and not is_rejected)
+        return result if is_rejected else self._job.check_streams(result)
+
+    def _review_earlier_difference(self) -> None:
+        """A difference that an earlier run has found stands, unless it is accepted or a comparison agrees."""
+        campaigns, comparison = self._campaigns, self._job.comparison
+        if campaigns is None or not campaigns.differences or comparison.difference:
+            return
+        if self._job.options.compare == "error" and (comparison.skipped or not comparison.outcomes):
+            comparison.difference = next(iter(campaigns.differences.values()))
+            return
+        store_difference(campaigns.submitter.agent, campaigns.differences, "")
+        campaigns.differences.clear()
+
+    def _stop_if_different(self) -> None:
+        """:raises ResultDiffers: after it has marked the job's campaigns and cancelled the group"""
+        job, campaigns = self._job, self._campaigns
+        job.campaign_ids.update(campaign.id for campaign in self.campaigns)
+        if not (difference := job.comparison.difference):
+            return
+        if not self._has_stopped and self.campaigns and campaigns is not None:
+            store_difference(campaigns.submitter.agent, job.campaign_ids.copy(), difference)
+        if not self._has_stopped:
+            self.cancel("a result differs from the native one")
+            self._has_stopped = True
+        if self._sample is not None:
+            # The cost of a part of the group must not size later batches.
+            self._rounds.fuel = 0
+            self._finish()
+        raise create_error(difference, is_stored=campaigns is not None and job.continuation.applies())
 
     def _note_delivery(self, results: list[Result]) -> None:
         """Tracks the results that the script gets. After the last one, records that for a later run."""

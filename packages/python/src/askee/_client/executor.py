@@ -15,7 +15,7 @@ from concurrent.futures import Future
 from typing import Any, NamedTuple, TypeVar
 
 from .._campaign import Result
-from .._errors import AskeeError, TaskFailed
+from .._errors import AskeeError, ResultDiffers, TaskFailed, overturned
 from .._guest.settings import is_equal
 from .._shipping.settings import Settings
 from .batches import Item
@@ -56,15 +56,18 @@ class _Sent(NamedTuple):
 class _Future(Future[_T]):
     """A future that sets `awaited` when a caller waits for a call that has not been sent."""
 
-    def __init__(self, awaited: threading.Event) -> None:
+    def __init__(self, awaited: threading.Event, assert_valid: Callable[[], None]) -> None:
         super().__init__()
         self._awaited = awaited
+        self._assert_valid = assert_valid
 
     @reporting_interrupts()
     def result(self, timeout: float | None = None) -> _T:
         if not (self.running() or self.done()):
             self._awaited.set()
-        return super().result(timeout)
+        value = super().result(timeout)
+        self._assert_valid()
+        return value
 
 
 class _Inbox:
@@ -111,6 +114,9 @@ class Executor(concurrent.futures.Executor):
     are batched into one campaign. A call's arguments are serialized only when its batch is sent, so do not
     change the arguments after `submit`. Libraries' settings are those at the time of `submit`.
 
+    If a later check overturns the result of a finished future, each future's `result` and `shutdown` raise
+    `askee/overturned`.
+
     :param max_workers: the maximum number of tasks for the calls that are submitted together. By default all
         volunteers get work
     :param mp_context: ignored, like `max_tasks_per_child`. Both exist for code that was written for
@@ -147,12 +153,14 @@ class Executor(concurrent.futures.Executor):
         self._thread_count = 0
         self._is_shut_down = False
         self._is_cancelled = False
+        #: The first call whose result was overturned after its future had finished.
+        self._overturned: int | None = None
         #: The libraries' settings at the last `submit`. The object is replaced only when they change.
         self._settings = Settings.read()
         self._progress: Progress | None = None
 
     def submit(self, fn: Callable[..., _T], /, *args: Any, **kwargs: Any) -> Future[_T]:
-        future: Future[_T] = _Future(self._inbox.awaited)
+        future: Future[_T] = _Future(self._inbox.awaited, self._assert_valid)
         with self._changed:
             if self._is_shut_down:
                 raise RuntimeError("cannot schedule new futures after shutdown")
@@ -211,10 +219,15 @@ class Executor(concurrent.futures.Executor):
                 self._changed.wait_for(lambda: self._thread_count == 0)
             self._job.continuation.conclude()
             self._conclude()
+            self._assert_valid()
 
     def __exit__(self, kind: object, error: object, traceback: object) -> None:
         is_interrupted = isinstance(error, KeyboardInterrupt)
         self.shutdown(wait=not is_interrupted, cancel_futures=is_interrupted)
+
+    def _assert_valid(self) -> None:
+        if self._overturned is not None:
+            raise overturned(self._overturned)
 
     def _conclude(self) -> None:
         """Shows the summary of the comparison in place of the progress bar."""
@@ -289,17 +302,21 @@ class Executor(concurrent.futures.Executor):
                     self._complete(futures[result.index], result, progress)
         except Exception as error:
             _fail(pending, error, progress)
+            if isinstance(error, ResultDiffers):
+                for other in self._running.copy() - {calls}:
+                    other.cancel("another call's result differs from the native one")
         finally:
+            # Later groups wait for this one's verdicts.
+            calls.stop_comparing()
             with self._changed:
                 self._running.discard(calls)
 
     def _complete(self, future: Future[Any], result: Result, progress: Progress) -> None:
         if future.done():
             # This result corrects an earlier one, but a future cannot change.
-            _LOG.warning(
-                "call %d had a wrong result from volunteers that were caught lying: submit it again",
-                result.index,
-            )
+            if self._overturned is None:
+                self._overturned = result.index
+                _LOG.error("%s", overturned(result.index))
             return
         progress.update(done=1)
         # Other output needs the bar's line: the script's own after the last call, or a warning below.

@@ -29,6 +29,8 @@ class GroupCampaigns:
         self.rejected: dict[int, Cause] = {}
         #: The positions of the results whose unseeded numbers a native run would not repeat.
         self.incomparable: set[int] = set()
+        #: By the id of a reused campaign, the difference from a native run that has stopped its job.
+        self.differences: dict[str, str] = {}
         self._continuation = continuation
         self._runs_function = runs_function
         #: None if the job cannot be continued.
@@ -133,4 +135,6 @@ class GroupCampaigns:
             self.reused.append(reused)
             self.all.append(reused.campaign)
             supplied |= reused.positions
+            if difference := offer.get("difference"):
+                self.differences[offer["id"]] = difference
         return [position for position in positions if position not in supplied]

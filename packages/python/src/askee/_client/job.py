@@ -34,6 +34,8 @@ class Job:
         #: Sends the calls with their keys, so that the agent can continue the job.
         self.continuation = Continuation(options, is_whole_job)
         self.comparison = Comparison(options)
+        #: The campaigns of all groups so far, which a difference puts in doubt.
+        self.campaign_ids: set[str] = set()
         #: The registry in which the module `warnings` records the warnings that it has shown.
         self.warned: dict[object, object] = {}
         #: For each state of a random generator, the index of the first call that drew from it.

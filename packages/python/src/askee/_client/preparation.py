@@ -18,7 +18,7 @@ from .._shipping.files import Files, modification_times, order_by_time
 from .._shipping.modules import Modules
 from .._shipping.settings import Settings
 from .._shipping.shipment import Shipment
-from .batches import Batch, Item, choose_batch_size, make_batches
+from .batches import Batch, Item, choose_batch_size, make_batches, put_first
 from .comparison.fork import fork_process
 from .comparison.sample import Sample
 from .history import History, history_of
@@ -121,6 +121,10 @@ def prepare(
         history=history,
         sampled=[items[position] for position in selected],
     )
+    # A job with an idempotency key must submit the same work in each run, whatever is sampled.
+    if job.options.compare == "error" and job.options.idempotency_key is None:
+        may_add_batch = job.options.batch_size is None and job.options.max_workers is None
+        batches = put_first(shipment, batches, prepared.sampled, may_add_batch and not prepared.is_merged)
     return prepared, batches
 
 

@@ -96,7 +96,7 @@ class Options:
     local: bool = False
     batch_size: int | None = None
     progress: bool = True
-    compare: str | bool = "warn"
+    compare: str | bool = "error"
     compare_seconds: float = COMPARE_SECONDS
     max_workers: int | None = None
     initializer: Callable[..., object] | None = None
@@ -105,7 +105,7 @@ class Options:
     def __post_init__(self) -> None:
         # The class is frozen, so normalized values are set with `object.__setattr__`.
         if isinstance(self.compare, bool):
-            object.__setattr__(self, "compare", "warn" if self.compare else "off")
+            object.__setattr__(self, "compare", "error" if self.compare else "off")
         if self.compare not in ("warn", "error", "off"):
             raise AskeeError(
                 "askee/option", f"compare: expected 'warn', 'error' or 'off', received {self.compare!r}"

@@ -5,6 +5,7 @@ from typing import Any
 
 from .._agent import Agent
 from .._campaign import Result, fetch_confidence
+from .._errors import overturned
 from .batches import Item
 from .calls import Calls
 from .interrupts import reporting_interrupts
@@ -17,6 +18,9 @@ from .request import Options
 class Results(Iterator[Result], Queued):
     """
     Yields the results in input order. A result is yielded once it and all earlier results are accepted.
+
+    No result is yielded before the compared ones have agreed with your own Python. If a later check overturns
+    a result that was yielded, the loop raises `askee/overturned`, and `values` has the corrected one.
 
     After an interruption such as Ctrl-C, the volunteers keep working and iteration can be resumed. Call
     `cancel` to stop the work.
@@ -122,19 +126,18 @@ class Results(Iterator[Result], Queued):
                     return
                 # Under `warnings.simplefilter("error")` a warning raises, so all results are stored first.
                 self._store(results)
+                if used := [result.index for result in results if result.index < self._next_index]:
+                    raise overturned(min(used))
                 self._issue_warnings(results)
         finally:
             self._progress.clear()
 
     def _store(self, results: Sequence[Result]) -> None:
         for result in results:
-            earlier = self._results.get(result.index)
-            if earlier is None:
-                self._results[result.index] = result
+            if result.index not in self._results:
                 self._progress.update(done=1)
-            else:
-                # A second result for an item is a correction. The user may already hold the first object.
-                earlier._correct(result)
+            # A second result for an item is a correction.
+            self._results[result.index] = result
         if len(self._results) == len(self):
             self._progress.conclude(self.comparison["summary"])
 

@@ -18,6 +18,7 @@ from .._campaign import Campaign, Result, fetch_confidence
 from .._errors import AskeeError, escape_controls, with_keywords
 from .answers import MissingClass, count_answers, has_answers, read_answers
 from .api import FoundCampaign, FoundJob, JobLabels
+from .comparison.difference_label import create_error
 from .positions import Positions, parse_positions
 from .recorded import point_to_plain_values, read_record
 from .rejections import apply_stored_rejection, warn_about_unchecked, with_origins
@@ -64,6 +65,7 @@ def results(
     :param control: the path of the agent's control socket, if it is not the default one
     :param host: `user@server`, to use that computer's agent over ssh. Default: `ASKEE_HOST`
     :raises AskeeError: if no job or several jobs match, or `record/different` if a record was changed
+    :raises ResultDiffers: if a difference from a native run has stopped the job
     """
     if isinstance(job, os.PathLike):
         return _read_record(job, None, classes)
@@ -83,6 +85,10 @@ def _read_job(agent: Agent, found: FoundJob, classes: Iterable[type]) -> StoredR
     for note in found["notes"]:
         logging.getLogger("askee").warning("%s", with_keywords(note))
     campaigns = found["campaigns"]
+    for campaign in campaigns:
+        is_used = any(name is not None for name in campaign["names"])
+        if is_used and (difference := campaign["job"].get("difference")):
+            raise create_error(difference, is_stored=True)
     tasks = [task for campaign in campaigns for task in _read_tasks(agent, campaign)]
     places = {name: place for place, name in enumerate(found["order"])}
     # Only the tasks of `askee run` move, so a later campaign's item still replaces an earlier one.

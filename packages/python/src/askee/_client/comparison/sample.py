@@ -1,8 +1,8 @@
 """
 Compares the results of sampled calls with those of the researcher's own Python.
 
-`Sample.check` compares a volunteer's result in up to three steps, and turns a difference into a warning or a
-failure. In each step, `judge` returns a verdict on the outcomes that it is given.
+`Sample.check` compares a volunteer's result in up to three steps, and turns a difference into a warning or
+the job's failure. In each step, `judge` returns a verdict on the outcomes that it is given.
 
 1. The task is judged against the first native run. That run is in a fork: a copy of the script's process,
    with all of its state. Without a fork, the run is in a new process, which has only what a task gets. The
@@ -17,12 +17,13 @@ import contextlib
 import dataclasses
 import datetime
 import reprlib
+import threading
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Literal, NamedTuple
 
 from ..._campaign import Result
-from ..._errors import ResultDiffers, ResultDiffersWarning
+from ..._errors import ResultDiffersWarning
 from ..._guest.model import Model
 from ..._guest.wire import ANSWER_FILE
 from ..._shipping.files import Files, named_paths
@@ -89,16 +90,44 @@ class Sample:
             parcel.pickled, files, self._neighbors, comparison.seconds_left, fork=fork
         )
         self._new_processes: dict[_Variant, NativeRun] = {} if fork else {"plain": self._first_run}
+        #: For each sampled call, by its index: set once no verdict on it is outstanding.
+        self._settled = {index: threading.Event() for index in parcel.indexes}
+        comparison.open_samples[min(self._settled)] = self.wait
 
-    def check(self, result: Result) -> Result:
+    def check(self, result: Result, is_comparable: bool = True) -> Result:
         """
         Waits for the native outcome of a sampled call, and records the verdict in the job's `Comparison`.
 
-        Returns the result, with a warning or as a failure if it differs from the native one.
+        Returns the result, with a warning if it differs from the native one and the job goes on.
         """
-        comparison = self._comparison
-        if result.index not in self._parcel.indexes:
+        settled = self._settled.get(result.index)
+        if settled is None:
             return result
+        checked = self._record_verdict(result) if is_comparable else result
+        settled.set()
+        return checked
+
+    def is_pending(self) -> bool:
+        """Whether a call that has a native outcome still lacks its task's. This waits for the native run."""
+        return any(map(self._is_awaited, self._settled))
+
+    def wait(self) -> None:
+        """Waits until another thread has checked the calls that have a native outcome."""
+        for index in filter(self._is_awaited, self._settled):
+            self._settled[index].wait()
+
+    def _is_awaited(self, index: int) -> bool:
+        if self._settled[index].is_set():
+            return False
+        try:
+            self._first_run.answer(index)
+        except NotComparable:
+            # A new process replaces a fork that has failed.
+            return self._has_fork and not self._first_run.is_cut_short
+        return True
+
+    def _record_verdict(self, result: Result) -> Result:
+        comparison = self._comparison
         try:
             verdict, difference = self._compare(result)
         except Exception as error:
@@ -125,6 +154,9 @@ class Sample:
         # Another thread may start a process meanwhile, so this iterates over a copy.
         for run in (self._first_run, *self._new_processes.values()):
             run.stop()
+        self._comparison.open_samples.pop(min(self._settled), None)
+        for settled in self._settled.values():
+            settled.set()
 
     def finish(self) -> None:
         """Stops the runs, and charges the first one to the job's time budget."""
@@ -171,10 +203,10 @@ class Sample:
         return _Judgement(*_judge_unsent_state(forked, plain, reseeded), native_runs)
 
     def _mark_as_different(self, result: Result, message: str) -> Result:
-        """Adds a warning to the result. With `compare="error"`, a returned value becomes a failure."""
+        """Stops the job, or adds a warning. A call that has failed in the sandbox has no value to doubt."""
         if self._comparison.options.compare == "error" and _has_returned(result):
-            failure = ResultDiffers("askee/result-differs", message)
-            return dataclasses.replace(result, error=message, _value=(), _exception=failure)
+            self._comparison.difference = self._comparison.difference or message
+            return result
         filename, line = "<askee>", 0
         warning = (ResultDiffersWarning(message), filename, line)
         return dataclasses.replace(result, _warnings=(*result._warnings, warning))

@@ -12,7 +12,7 @@ Of a sampled group, only a few calls are compared.
 """
 
 import collections
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from ..api import Sampling
@@ -58,6 +58,10 @@ class Comparison:
         self.seconds_left = options.compare_seconds
         #: Whether each compared item differs, by index.
         self.outcomes: dict[int, bool] = {}
+        #: The difference that has stopped the job. Empty while the job goes on.
+        self.difference = ""
+        #: By the first index of each sample in progress, a function that waits for its verdicts.
+        self.open_samples: dict[int, Callable[[], None]] = {}
         #: Why each of the other sampled items was not compared, by index.
         self.skipped: dict[int, str] = {}
         #: A message about a sent package whose code differs from what this process has loaded, if any.
@@ -76,6 +80,12 @@ class Comparison:
     def has_warnings(self) -> bool:
         """Whether a result differs, or may be wrong for a known reason."""
         return bool(self.rewritten or any(self.outcomes.values()))
+
+    def wait_for_samples_before(self, index: int) -> None:
+        """Waits for the verdicts on an executor's earlier groups. Later ones may be waiting for this one."""
+        for first, wait in self.open_samples.copy().items():
+            if first < index:
+                wait()
 
     def is_due(self, function: object) -> bool:
         """Whether `select` may sample the function's next group."""
@@ -137,12 +147,7 @@ class Comparison:
         """
         is_power = any(history.jobs == factor**exponent for exponent in range(32))
         is_scheduled = history.jobs <= _SAMPLED_JOBS or is_power
-        if is_scheduled:
-            return False
-        if self.options.compare == "error":
-            # This option demands a comparison in every job.
-            return False
-        return history.has_always_agreed()
+        return not is_scheduled and history.has_always_agreed()
 
     def _summarize(self, total: int, differing: int) -> str:
         """For example: Compared 3 of 100 items with your own Python: none differed."""
