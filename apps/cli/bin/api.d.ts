@@ -105,7 +105,7 @@ export interface JobOptions {
   readonly engines?: 'any' | 'diverse'
 }
 
-export type JobEvent = TaskResult | WithdrawnResult | JobProgress | JobNotice
+export type JobEvent = TaskResult | JobProgress | JobNotice
 
 interface Task {
   /** The task's position in the job, from 0. */
@@ -125,11 +125,6 @@ export interface TaskResult extends Task {
   readonly stderr: Uint8Array
   /** The files that the program created. */
   readonly files: readonly { readonly path: string; readonly bytes: Uint8Array }[]
-}
-
-/** An earlier result is in doubt, and must not be used. Another result follows. */
-export interface WithdrawnResult extends Task {
-  readonly type: 'withdrawn'
 }
 
 /** Emitted when a field changes, at most once a second. */

@@ -26,7 +26,8 @@ async function withNative(script: string) {
   chmodSync(one.at('native'), 0o755)
   const compare = (inputs: string[], ...words: string[]) =>
     one.run(inputs, '--compare-with', one.at('native'), ...words)
-  return { ...one, compare }
+  const warn = (inputs: string[], ...words: string[]) => compare(inputs, '--compare', 'warn', ...words)
+  return { ...one, compare, warn }
 }
 
 describe.skipIf(process.platform === 'win32')('the native check of askee run', () => {
@@ -38,13 +39,26 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
     expect([notes.includes('warning'), agent.requests.length]).toEqual([false, 1])
   })
 
-  it.each([
-    ['warn', 0],
-    ['error', 1],
-  ])('WSM-9 shows both values and the cause with --compare %s', async (mode, code) => {
+  it('WSM-9 shows both values and the cause with --compare warn', async () => {
     const { compare } = await withNative('echo 4999950000')
     const notes = expect.stringMatching(/warning: a differs.*704982704.*4999950000.*overflow.*1 differs/s)
-    expect(await compare(['a'], '--compare', mode)).toEqual({ code, notes })
+    expect(await compare(['a'], '--compare', 'warn')).toEqual({ code: 0, notes })
+  })
+
+  it('WSM-12 computes the sample first, and delivers nothing until a difference is accepted', async () => {
+    const { compare, run, at, agent } = await withNative('sed s/^4$/5/')
+    const stopped = { code: 'job/result-differs', message: expect.stringMatching(/^d differs.*--compare warn/s) }
+    const saved = () => [...'abcd'].filter((name) => existsSync(at(`out/${name}.out`)))
+    await expect(compare([...'abcd'])).rejects.toMatchObject(stopped)
+    expect([agent.requests[0]?.taskNames, saved()]).toEqual([[...'acdb'], []])
+    // Without the native program, the stored difference stands.
+    await expect(run([...'abcd'])).rejects.toMatchObject(stopped)
+    expect(saved()).toEqual([])
+    expect((await run([...'abcd'], '--no-compare')).code).toBe(0)
+    expect([saved(), agent.requests.length, agent.requests[0]?.job?.difference]).toEqual([[...'abcd'], 1, ''])
+    // A finished job loses its results if it is compared later.
+    await expect(compare([...'abcd'])).rejects.toMatchObject(stopped)
+    expect(saved()).toEqual([])
   })
 
   it.each([
@@ -54,7 +68,7 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
   ])(
     'WSM-12 claims no cause for `%s`, and suggests an overflow only for large numbers',
     async (script, isSuggested) => {
-      const { notes } = await (await withNative(script)).compare(['b'])
+      const { notes } = await (await withNative(script)).warn(['b'])
       expect(notes).toContain('The cause is not known')
       expect(/overflow|32/.test(notes.slice(notes.indexOf('The cause'), notes.indexOf('askee help')))).toBe(
         isSuggested,
@@ -80,37 +94,34 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
   })
 
   it('WSM-9 quotes the error if only the native run fails', async () => {
-    const { compare } = await withNative('echo Traceback >&2; echo RecursionError >&2; exit 1')
-    expect((await compare(['b'])).notes).toContain('Likely cause: only the native run failed: RecursionError')
+    const { warn } = await withNative('echo Traceback >&2; echo RecursionError >&2; exit 1')
+    expect((await warn(['b'])).notes).toContain('Likely cause: only the native run failed: RecursionError')
   })
 
   it('WSM-9 counts a crash of the native program as a difference', async () => {
     const { compare } = await withNative('cat; ulimit -c 0; kill -SEGV $$')
-    expect(await compare(['b'], '--compare', 'error')).toEqual({
-      code: 1,
-      notes: expect.stringContaining('native: SIGSEGV'),
-    })
+    await expect(compare(['b'])).rejects.toThrow('native: SIGSEGV')
   })
 
   it.runIf(process.platform === 'linux' && process.arch === 'x64')(
     'WSM-9 names FMA as the cause if the native run agrees without it',
     async () => {
-      const { compare } = await withNative('case $GLIBC_TUNABLES in *-FMA*) echo 2;; *) echo 2.5;; esac')
-      expect((await compare(['b'])).notes).toContain('Without FMA, the native run agrees')
-      expect((await compare(['c'])).notes).toContain('The cause is not known. To check: askee help')
+      const { warn } = await withNative('case $GLIBC_TUNABLES in *-FMA*) echo 2;; *) echo 2.5;; esac')
+      expect((await warn(['b'])).notes).toContain('Without FMA, the native run agrees')
+      expect((await warn(['c'])).notes).toContain('The cause is not known. To check: askee help')
     },
   )
 
   it('WSM-9 notices a missing file, and cannot change the user’s files', async () => {
-    const { compare, at, write } = await withNative('cat; echo x > ref; echo hit > hits')
+    const { warn, at, write } = await withNative('cat; echo x > ref; echo hit > hits')
     write('ref', 'r'.repeat(100_000))
-    expect((await compare(['a'], '--files', at('ref'))).notes).toMatch(/\(file hits\)\s+task: +\(missing\)/)
+    expect((await warn(['a'], '--files', at('ref'))).notes).toMatch(/\(file hits\)\s+task: +\(missing\)/)
     expect(readFileSync(at('ref'))).toHaveLength(100_000)
   })
 
   it('WSM-9 raises no alarm for a program that depends on the time', async () => {
     const { compare } = await withNative('date +%s')
-    expect(await compare(['a'], '--compare', 'error')).toEqual({
+    expect(await compare(['a'])).toEqual({
       code: 0,
       notes: expect.stringContaining('varies from run to run'),
     })

@@ -1,4 +1,5 @@
 /** Presents a running job as the API's stream of events. */
+import { hash } from 'node:crypto'
 import { addAbortListener } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { AskeeError, systemTimers } from '@askee/core'
@@ -44,6 +45,18 @@ export async function* runJob(
   if (!(await run.stop())) yield { type: 'warning', code: 'not-cancelled', message: NOT_CANCELLED }
   signal?.throwIfAborted()
   await running
+}
+
+function fingerprintOf({ failure, stdout, stderr, files }: api.TaskResult): string {
+  const contents = [stdout, stderr, ...files.map(({ bytes }) => bytes)].map((bytes) => hash('sha256', bytes))
+  return hash('sha256', JSON.stringify([failure, files.map(({ path }) => path), contents]))
+}
+
+function createOverturnedError(name: string): AskeeError {
+  return new AskeeError(
+    'run/overturned',
+    `the result of ${name}, which the loop has already received, came from volunteers that were caught lying. Discard what was computed from it, and run the job again`,
+  )
 }
 
 type Plan = (context: Pick<PlannedJob['context'], 'emit' | 'signal'>) => Promise<PlannedJob>
@@ -124,7 +137,8 @@ class JobRun {
     const queued: AsyncIterable<ResultEvent | api.JobProgress | api.JobNotice> = this.#queue.iterator({
       destroyOnReturn: false,
     })
-    const delivered = new Set<number>()
+    /** The fingerprint of each result that was yielded. */
+    const delivered = new Map<number, string>()
     for await (const event of queued) {
       if (this.#stopped.signal.aborted) return
       if (event.type !== 'result') {
@@ -139,11 +153,14 @@ class JobRun {
       )
       const task = { index, name, input: input.path, parameters }
       // Outputs are read only now, so that the queue stays small. One that was replaced meanwhile is skipped.
-      if (failure !== undefined && this.#results.get(index) === event) {
-        delivered.add(index)
-        const { stdout, stderr, files } = event.read()
-        yield { type: 'result', ...task, failure, stdout, stderr, files }
-      } else if (failure === undefined && delivered.delete(index)) yield { type: 'withdrawn', ...task }
+      if (failure === undefined || this.#results.get(index) !== event) continue
+      const { stdout, stderr, files } = event.read()
+      const result = { type: 'result', ...task, failure, stdout, stderr, files } as const
+      const [earlier, fingerprint] = [delivered.get(index), fingerprintOf(result)]
+      delivered.set(index, fingerprint)
+      // A result that was in doubt comes again once it is confirmed.
+      if (earlier === undefined) yield result
+      else if (earlier !== fingerprint) throw createOverturnedError(name)
     }
   }
 

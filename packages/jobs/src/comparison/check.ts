@@ -11,7 +11,7 @@ import type { JobDefinition } from '../planning/combinations.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import { findNativeProgram } from '../program/native-program.ts'
 import { GUARD_PREFIX, PYTHON_GUARD } from '../python/guard.ts'
-import { TaskReports } from '../results/reports.ts'
+import { observe, TaskReports } from '../results/reports.ts'
 import { FMA_CAUSE, guessPythonCause, suggestChecks } from './causes.ts'
 import {
   compareOutputs,
@@ -47,9 +47,11 @@ interface Sample {
   /** The first native run, or why it gave no output. */
   native: { readonly output: NativeOutput; readonly ended: number } | string
   verdict: Verdict
+  /** Identifies the result that was last offered. */
+  version?: string
 }
 
-/** Runs a sample of a job's tasks natively while the job runs, and warns about results that differ. */
+/** Runs a sample of a job's tasks natively while the job runs, and reports the results that differ. */
 export class NativeCheck implements AsyncDisposable {
   /** A native run has only the sent files too, so only a task's report shows that one is missing. */
   readonly reports: TaskReports
@@ -60,6 +62,7 @@ export class NativeCheck implements AsyncDisposable {
   readonly #stop = new AbortController()
   /** Native runs take turns, so that they use one CPU. */
   #queue: Promise<void> = Promise.resolve()
+  #difference: string | undefined
 
   /** @throws AskeeError `cli/usage` if the option `compareWith` names no program */
   constructor(job: PlannedJob) {
@@ -76,13 +79,21 @@ export class NativeCheck implements AsyncDisposable {
       )
   }
 
-  /** Starts the native runs of the first, the last and the middle task. */
+  /** Whether a difference stops the job, so that its results must wait for the comparison. */
+  get isDecisive(): boolean {
+    return this.#job.options.compare === 'error' && this.#executable !== undefined
+  }
+
+  /** Returns the tasks for whose comparison all results must wait. */
+  selectDecisive<Task>(tasks: readonly Task[]): Task[] {
+    return this.isDecisive ? selectSample(tasks) : []
+  }
+
+  /** Starts the native runs of the sampled tasks. */
   start(tasks: readonly JobDefinition[]): void {
-    const positions = SAMPLING.positions.map((at) => Math.round(at * (tasks.length - 1)))
-    const sample = [...new Set(positions)].flatMap((at) => tasks[at] ?? [])
     if (this.#executable === undefined) return
     const verdict: Verdict = { type: 'unknown', reason: 'the task has no result' }
-    for (const task of sample) this.#samples.set(task, { native: '', verdict })
+    for (const task of selectSample(tasks)) this.#samples.set(task, { native: '', verdict })
     const text = `also running ${formatCount(this.#samples.size, 'task')} with ${escapeTerminalText(this.#executable)}, outside the sandbox, to compare the results (--no-compare skips this)`
     if (this.#job.options.compareWith === undefined) this.#job.context.emit(note('comparison', text))
     this.#enqueue(async (signal) => {
@@ -95,10 +106,41 @@ export class NativeCheck implements AsyncDisposable {
     })
   }
 
-  /** Compares a task's successful result in the background, if the task is in the sample. */
-  offer(task: JobDefinition, name: string, read: () => ProgramOutput | Promise<ProgramOutput>): void {
+  /** Waits for the native runs and comparisons so far. Returns the difference that stops the job, if there is one. */
+  async settle(): Promise<string | undefined> {
+    await this.#queue
+    return this.#difference
+  }
+
+  hasNativeOutput(task: JobDefinition): boolean {
+    return typeof this.#samples.get(task)?.native === 'object'
+  }
+
+  /** Whether every sampled task was compared, and none differs. */
+  get hasAgreed(): boolean {
+    return this.#samples.size > 0 && this.#samples.values().every(({ verdict }) => verdict.type === 'same')
+  }
+
+  /** Like {@link offer}, for an output that has not been examined. It ignores one that will count as a failure. */
+  preview(task: JobDefinition, name: string, output: ProgramOutput, version?: string): void {
+    const successes: readonly unknown[] = [0, ...(this.#job.options.okExit ?? [])]
+    if (successes.includes(output.exitCode) && !this.reports.judge(task, name, observe(output)))
+      this.offer(task, name, () => output, version)
+  }
+
+  /**
+   * Compares a task's successful result in the background, if the task is in the sample.
+   * @param version distinguishes a corrected result. Each version is compared once
+   */
+  offer(
+    task: JobDefinition,
+    name: string,
+    read: () => ProgramOutput | Promise<ProgramOutput>,
+    version = '',
+  ): void {
     const sample = this.#samples.get(task)
-    if (sample === undefined) return
+    if (sample === undefined || sample.version === version) return
+    sample.version = version
     this.#enqueue(async (signal) => {
       try {
         const output = await read()
@@ -107,17 +149,20 @@ export class NativeCheck implements AsyncDisposable {
         const cause =
           explainNativeFailure(sample, output) ??
           (await this.#findCause(task, output, sample.verdict, signal))
-        this.#warn(name, sample.verdict, cause)
+        const text = describeDifference(name, sample.verdict, cause)
+        if (this.isDecisive) this.#difference ??= text
+        else this.#warn(text)
       } catch (error) {
         sample.verdict = { type: 'unknown', reason: reasonOf(error) }
       }
     })
   }
 
-  /** Like {@link offer}, for a task that failed. That is a difference if its native run succeeded. */
+  /** Like {@link offer}, for a task that failed. If its native run succeeded, that is a difference, but puts no other result in doubt. */
   offerFailure(task: JobDefinition, name: string, failure: string): void {
     const sample = this.#samples.get(task)
-    if (sample === undefined) return
+    if (sample === undefined || sample.version === failure) return
+    sample.version = failure
     this.#enqueue(async () => {
       const { native } = sample
       const successes: readonly unknown[] = [0, ...(this.#job.options.okExit ?? [])]
@@ -130,7 +175,7 @@ export class NativeCheck implements AsyncDisposable {
           native: `exit code ${native.output.exitCode}`,
         }
         // Only the task's own messages or its trap can show why it failed.
-        this.#warn(name, sample.verdict, this.#suggestChecks(["the task's error"]))
+        this.#warn(describeDifference(name, sample.verdict, this.#suggestChecks(["the task's error"])))
       } else sample.verdict = { type: 'unknown', reason: 'the task failed, and so did its native run' }
     })
   }
@@ -138,13 +183,12 @@ export class NativeCheck implements AsyncDisposable {
   /**
    * Waits for the comparisons, and emits how many tasks were compared.
    * @param isSilent whether to emit only what the tasks have reported
-   * @returns false if a result differs, and the options make that an error
    */
-  async conclude({ isSilent = false } = {}): Promise<boolean> {
+  async conclude({ isSilent = false } = {}): Promise<void> {
     const { definitions, options, context } = this.#job
     await this.#queue
     this.reports.conclude()
-    if (isSilent) return true
+    if (isSilent) return
     const verdicts = [...this.#samples.values()].map(({ verdict }) => verdict)
     const differing = verdicts.filter(({ type }) => type === 'different').length
     const reasons = verdicts.flatMap((one) =>
@@ -169,7 +213,6 @@ export class NativeCheck implements AsyncDisposable {
         ? `not compared with a native run${why === undefined ? '' : `: ${why}`}`
         : `${compared} of ${formatCount(definitions.length, 'task')} compared with a native run: ${outcome}${formatIgnored(verdicts)}${rest}${caveat}`
     context.emit(note('comparison', text))
-    return differing === 0 || options.compare !== 'error'
   }
 
   /** Whether a warning has said that results may be wrong. Final after {@link conclude}. */
@@ -300,8 +343,18 @@ export class NativeCheck implements AsyncDisposable {
     }
   }
 
-  #warn(name: string, { place, task, native }: Difference, cause: string): void {
-    if (this.#stop.signal.aborted) return
+  #warn(text: string): void {
+    if (!this.#stop.signal.aborted) this.#job.context.emit(warning('native-difference', text))
+  }
+}
+
+/** Returns the first, the last and the middle task. */
+function selectSample<Task>(tasks: readonly Task[]): Task[] {
+  const positions = SAMPLING.positions.map((at) => Math.round(at * (tasks.length - 1)))
+  return [...new Set(positions)].flatMap((at) => tasks[at] ?? [])
+}
+
+function describeDifference(name: string, { place, task, native }: Difference, cause: string): string {
     let at = 0
     while (task?.[at] !== undefined && task[at] === native?.[at]) at++
     const start = Math.max(0, at - EXCERPT_LENGTH / 2)
@@ -316,8 +369,7 @@ export class NativeCheck implements AsyncDisposable {
       `native: ${excerpt(native)}`,
       cause,
     ]
-    this.#job.context.emit(warning('native-difference', lines.join('\n  ')))
-  }
+  return lines.join('\n  ')
 }
 
 function formatIgnored(verdicts: readonly Verdict[]): string {

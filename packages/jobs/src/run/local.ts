@@ -12,6 +12,7 @@ import {
 import type { PreparedTask } from '@askee/wasi'
 import { adviseOnTime, isCrash } from '../campaign/advice.ts'
 import { MAX_TASK_TIME } from '../campaign/limits.ts'
+import { createDifferenceError } from '../comparison/stopped.ts'
 import { usageError } from '../errors.ts'
 import { type Emit, type JobContext, type JobNotice, note, warning, withProgress } from '../events.ts'
 import { phrase, withFlags } from '../phrase.ts'
@@ -125,8 +126,19 @@ export async function runLocally(
   let { compiled } = plan
   const saveFiles = createFileSaver(context)
   const { nativeCheck } = plan
+  const nameOf = ({ number, input, label }: JobDefinition): string =>
+    tasks[number - 1]?.name ??
+    ([input.path && relative(context.root, input.path), label].filter(Boolean).join() || 'output')
   nativeCheck.start(chosen)
   await withExecutor(policy, async (executor) => {
+    const sampled = new Map<JobDefinition, LocalResult>()
+    for (const job of nativeCheck.selectDecisive(chosen)) {
+      const result = await executeTask(executor, encode(job, job.input.read()))
+      sampled.set(job, result)
+      if (result.ending.trap === null) nativeCheck.preview(job, nameOf(job), result.ending.output)
+      const difference = await nativeCheck.settle()
+      if (difference !== undefined) throw createDifferenceError(difference, false)
+    }
     for (const [offset, job] of chosen.entries()) {
       if (failures === maxFailures)
         return emit(note('summary', `stopped after ${formatCount(failures, 'failed task')}`))
@@ -138,11 +150,8 @@ export async function runLocally(
       const input = encode(job, job.input.read()).encode(conditions)
       // The entry matches no task, so a verified result replaces this one.
       if (named !== undefined) reserveResultNames([named], record, outputDir, emit)
-      const executed = await executeTask(executor, input)
-      const name =
-        tasks[i]?.name ??
-        ([job.input.path && relative(context.root, job.input.path), job.label].filter(Boolean).join() ||
-          'output')
+      const executed = sampled.get(job) ?? (await executeTask(executor, input))
+      const name = nameOf(job)
       const hasFailed = ignoreAcceptedExitCode(describeFailure(executed.ending), okExit) !== null
       const observation = observe(executed.ending.output)
       const reason = hasFailed ? undefined : nativeCheck.reports.judge(job, name, observation)
@@ -197,7 +206,7 @@ export async function runLocally(
     }
   })
   await record.sync(tasks.slice(first, first + chosen.length).map(({ name }) => name))
-  if (!(await nativeCheck.conclude({ isSilent: !nativeCheck.isWanted }))) exitCode ||= 1
+  await nativeCheck.conclude({ isSilent: !nativeCheck.isWanted })
   // The table of another command stays with its results.
   if (outputDir === undefined || hasOtherResults || plan.options.isStaging) return exitCode
   const rows = tasks.map((task, i) => ({

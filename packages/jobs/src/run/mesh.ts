@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { CampaignSummaryView, NodeStatusView, TaskRowsView } from '@askee/client'
-import { shellQuote } from '@askee/core'
+import { errorCode, shellQuote } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import { formatUndecidedReasons } from '../campaign/advice.ts'
 import { assertInputsFitStorage, MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
@@ -43,6 +43,7 @@ import { findRemovedTasks, setAsideRemovedTasks } from '../results/set-aside.ts'
 import { isResultsTable, writeResultsTable } from '../results/table.ts'
 import { detectFileChange, detectResultChange, warnAboutChanges } from '../results/verify.ts'
 import { adoptCampaigns, type Batch, findPendingBatches, splitIntoBatches } from './batches.ts'
+import { ComparisonGate } from './comparison-gate.ts'
 import { FolderJob } from './folder-job.ts'
 import { IncompleteTasks, type PrepareWhole } from './incomplete.ts'
 import { lowerRunningCampaigns } from './lowering.ts'
@@ -100,7 +101,12 @@ export async function runOnMesh(
     }))
     writeResultsTable(folder, invocation.parameters, rows, okExit, emit)
   }
+  const relist = (error: unknown): never => {
+    if (errorCode(error) === 'run/result-differs' && outputDir !== undefined) writeTable(outputDir)
+    throw error
+  }
   await run.resume()
+  if (!plan.nativeCheck.isDecisive) await run.gate.enforce().catch(relist)
   await run.send(() => invocation.common.assertUnchanged())
   sending.dispose()
   // An interrupted run must not leave a table that lists the results that it replaces.
@@ -114,9 +120,13 @@ export async function runOnMesh(
     )
   }
   plan.nativeCheck.start(jobs)
-  for (const task of tasks) run.onResult(task)
-  await run.wait()
+  await run.wait().catch(relist)
   await run.resendIncomplete(() => invocation.common.assertUnchanged())
+  // A sampled task that was corrected or sent again is compared only now.
+  await run.gate.enforce().catch((error: unknown) => {
+    for (const task of tasks) run.announce(task)
+    relist(error)
+  })
   const campaigns = await retryAcrossAgentRestarts(client, () => run.withdrawDoubted(), context.emit)
   for (const task of tasks) run.announce(task)
   if (outputDir !== undefined) writeTable(outputDir, context.emit)
@@ -142,6 +152,8 @@ class MeshRun {
   readonly #collector: ResultCollector
   readonly #job: FolderJob
   readonly #incomplete: IncompleteTasks
+  readonly gate: ComparisonGate
+  #isReleased = false
   /** Whether this run has cancelled a held campaign, whose hold the new ones take over. */
   #isHeld = false
   /** For each running campaign, maps the index of each awaited task to the name of its result. */
@@ -172,7 +184,7 @@ class MeshRun {
     const onResult = (name: string): void => {
       const task = byName.get(name) as PlannedTask
       this.#incomplete.update(task)
-      this.onResult(task)
+      this.#onResult(task)
     }
     const judge = {
       examine: (name: string, output: TaskOutcome['output']) =>
@@ -180,6 +192,8 @@ class MeshRun {
       store: this.#job.storeRejections.bind(this.#job),
     }
     this.#collector = new ResultCollector({ ...plan, onResult, judge }, record, emit)
+    const [entryOf, offer] = [this.entryOf.bind(this), this.#offer.bind(this)]
+    this.gate = new ComparisonGate(client, plan, { tasks, record, stored: () => this.#stored, entryOf, offer })
   }
 
   announce(task: PlannedTask): void {
@@ -189,12 +203,24 @@ class MeshRun {
   }
 
   /** Announces a task's result or failure, and offers it to the native check. */
-  onResult(task: PlannedTask): void {
-    const { job, name } = task
-    if (this.#incomplete.has(task)) return
+  #onResult(task: PlannedTask): void {
+    if (!this.#isReleased || this.#incomplete.has(task)) return
     this.announce(task)
-    if (rejectionOf(this.entryOf(task)) !== undefined) return
-    const { failure, written, isObserved } = this.entryOf(task) ?? {}
+    this.#offer(task)
+  }
+
+  /** Announces the results so far, once the comparison allows it. */
+  async #release(): Promise<void> {
+    if (this.#isReleased) return
+    if (this.#plan.nativeCheck.isDecisive) await this.gate.compareSample().then(() => this.gate.enforce())
+    this.#isReleased = true
+    for (const task of this.#tasks) this.#onResult(task)
+  }
+
+  #offer(task: PlannedTask): void {
+    const { job, name } = task
+    if (this.#incomplete.has(task) || rejectionOf(this.entryOf(task)) !== undefined) return
+    const { failure, written, isObserved, corrected } = this.entryOf(task) ?? {}
     if (isObserved && written && failure !== null)
       this.#plan.nativeCheck.reports.add(job, name, observeStored(written))
     if (this.#isOutdated(task)) return
@@ -212,6 +238,7 @@ class MeshRun {
           stderr: new Uint8Array(),
           files: await readCreatedFiles(join(outputDir, `${name}.files`)),
         },
+      corrected,
     )
   }
 
@@ -362,7 +389,7 @@ class MeshRun {
       if (this.#stored.get(id)?.fetched) await this.#client.annotateCampaign(id, { fetched: false })
     reserveResultNames(fresh, this.#record, outputDir, this.#emit, isOnlyCopy)
     const sent: string[] = []
-    const batches = [...this.#pending, ...splitIntoBatches(fresh)]
+    const batches = [...this.#pending, ...splitIntoBatches(this.gate.prioritize(fresh))]
     if (batches.length > 1) {
       const text = `${formatCount(this.#unsent.length, 'task')} go in ${batches.length} parts. If this command ends before the last, repeat it to send the rest.`
       this.#emit(note('submitted', text))
@@ -444,13 +471,15 @@ class MeshRun {
   }
 
   async wait(): Promise<void> {
+    if (this.#awaited.size === 0 || !this.#plan.nativeCheck.isDecisive) await this.#release()
     if (this.#awaited.size === 0) return
     const client = this.#client
     const awaited = toAwaitedCampaigns([...this.#awaited.keys()], this.#plan)
     const followAll = async (): Promise<void> => {
       this.#emit({ type: 'waiting', awaited })
-      const following = [...this.#awaited].map(([id, names]) => this.#collector.follow(client, id, names))
-      await Promise.all(following).finally(() => this.#emit({ type: 'step-ended' }))
+      using _step = { [Symbol.dispose]: () => this.#emit({ type: 'step-ended' }) }
+      await this.#release()
+      await Promise.all([...this.#awaited].map(([id, names]) => this.#collector.follow(client, id, names)))
     }
     await using _warnings = reportVolunteerWarnings(client, this.#emit, this.#warnedIssuers)
     using _repairs = resendLostBlocks(client, awaited.ids, this.#plan, this.#tasks, this.#emit)
@@ -506,7 +535,7 @@ class MeshRun {
     const run = { ended, changed: this.changed, aborted: this.aborted }
     reportProblems(run, this.#plan, this.#collector, this.#emit)
     warnAboutChanges(this.changedFiles, this.#emit)
-    const isAcceptable = await this.#plan.nativeCheck.conclude()
+    await this.#plan.nativeCheck.conclude()
     await this.#job.markChecked(this.#tasks.map((task) => this.entryOf(task)?.campaign))
     const hasSuccess = ended.some(({ failure }) => failure === null)
     const confidence = await this.#job.summarize(
@@ -515,7 +544,7 @@ class MeshRun {
     )
     if (confidence !== undefined) this.#emit(note('confidence', confidence))
     this.#emit(note('summary', formatSummary(run, options.outputDir)))
-    return isAcceptable && this.changed.size === 0 && ended.every(({ failure }) => failure === null)
+    return this.changed.size === 0 && ended.every(({ failure }) => failure === null)
   }
 
   /** The task's record entry, if it has the same program, arguments and input. With `retryFailed`, the same row or input file is enough. */

@@ -25,13 +25,15 @@ export function readJobParts(requester: ResultStore, id: CampaignId): Promise<St
 }
 
 export async function readPart(requester: ResultStore, id: CampaignId): Promise<StoredPart> {
-  const { nameTasks } = await import('@askee/jobs')
+  const { assertNotStopped, nameTasks } = await import('@askee/jobs')
   const { job, tasks } = await requester.overview(id)
   const campaign = { id, ...(job && { job }) }
+  const named = nameTasks({ ...campaign, tasks: tasks.length }, requester.taskNames(id))
+  assertNotStopped({ campaign, ...named })
   return {
     campaign,
     format: job?.format ?? 'program',
-    ...nameTasks({ ...campaign, tasks: tasks.length }, requester.taskNames(id)),
+    ...named,
     rows: requester.taskRows(id),
     tasks,
     open: (digest) => openOutput(requester, id, digest as Digest),

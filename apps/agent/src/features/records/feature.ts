@@ -1,6 +1,7 @@
 import { homedir } from 'node:os'
 import { Readable } from 'node:stream'
 import { findJobOfCampaign, type QueuedJob, recordRoutes } from '@askee/client'
+import type { CampaignId } from '@askee/core'
 import { defineFeature } from '../../runtime/feature.ts'
 import { AGENT_VERSION } from '../../version.ts'
 import { computeFeature } from '../compute/feature.ts'
@@ -14,12 +15,17 @@ export const recordsFeature = defineFeature({
   routes: recordRoutes,
   handlers({ requester, identity, clock, timers }) {
     const components = () => ({ requester, identity, clock, timers, version: AGENT_VERSION, home: homedir() })
-    const jobOf = (id: string) =>
-      findJobOfCampaign(requester.list([requester.find(id)]), requester.find(id)) as QueuedJob
+    const jobOf = async (id: string): Promise<QueuedJob> => {
+      const { assertNotStopped, nameTasks } = await import('@askee/jobs')
+      const job = findJobOfCampaign(requester.list([requester.find(id)]), requester.find(id)) as QueuedJob
+      for (const campaign of job.campaigns)
+        assertNotStopped({ campaign, ...nameTasks(campaign, requester.taskNames(campaign.id as CampaignId)) })
+      return job
+    }
     return {
       async jobRecord({ params, body }, reply) {
         const { writeRecord } = await loadRecordPackage()
-        const chunks = await writeRecord(components(), jobOf(params.id), {
+        const chunks = await writeRecord(components(), await jobOf(params.id), {
           ...body,
         })
         return reply.type('application/zip').send(Readable.from(chunks, { objectMode: false }))
@@ -27,7 +33,7 @@ export const recordsFeature = defineFeature({
       async jobRecordListing({ params, body, signal }) {
         const options = { ...body, signal }
         const { listRecord } = await loadRecordPackage()
-        return listRecord(components(), jobOf(params.id), options)
+        return listRecord(components(), await jobOf(params.id), options)
       },
     }
   },

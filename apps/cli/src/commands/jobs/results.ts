@@ -3,6 +3,7 @@ import type { CampaignOverviewView, ConfidenceView, ControlClient } from '@askee
 import { type SelectedJob, selectJobs } from '@askee/client'
 import type { Fuel } from '@askee/core'
 import {
+  assertNotStopped,
   collectCampaignResults,
   explainTraps,
   type FailureAdviceContext,
@@ -99,9 +100,11 @@ async function showJob(client: ControlClient, job: SelectedJob, options: Results
   const { outputDir, stdout, stderr } = options
   const loadParts = () =>
     Promise.all(
-      job.campaigns.map((campaign) =>
-        loadJobPart(client, campaign, { withReplaced: options.replaced === true }),
-      ),
+      job.campaigns.map(async (campaign) => {
+        const part = await loadJobPart(client, campaign, { withReplaced: options.replaced === true })
+        assertNotStopped(part)
+        return part
+      }),
     )
   if (stdout !== undefined) return printTaskStream(client, await loadParts(), stdout, 'stdout')
   if (stderr !== undefined) return printTaskStream(client, await loadParts(), stderr, 'stderr')

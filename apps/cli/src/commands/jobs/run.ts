@@ -115,9 +115,9 @@ export function runProgramCommand(): Command {
       'also run up to three tasks with this native build or interpreter, and compare the results. Default for .py: python3',
     )
     .addOption(
-      new Option('--compare <level>', 'what a difference from the native run causes')
+      new Option('--compare <level>', 'whether a difference from the native run stops the job, or causes a warning')
         .choices(['warn', 'error'])
-        .default('warn'),
+        .default('error'),
     )
     .option('--no-compare', 'run nothing outside the sandbox')
     .option(
