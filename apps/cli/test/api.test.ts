@@ -10,6 +10,7 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { JobEvent, JobOptions } from '../bin/api.js'
 import { connect } from '../src/api.ts'
 import { runProgramCommand } from '../src/commands/jobs/run.ts'
+import { encodeProgramOutput } from './mock-agent.ts'
 import { ARGUMENT_PRINTER_PROGRAM, createResearcherFixture } from './run-command.ts'
 
 afterEach(() => void vi.restoreAllMocks())
@@ -27,6 +28,17 @@ async function outputsOf(events: AsyncIterable<JobEvent>): Promise<Record<string
 }
 
 describe('the TypeScript API', { timeout: 120_000 }, () => {
+  it('WSM-12 throws if a result that it has yielded is overturned, but not if it is confirmed', async () => {
+    const { start, agent } = await createFixture({ a: '1' })
+    const correctTo = (text: string) => {
+      const output = Buffer.from(encodeProgramOutput(text)).toString('base64')
+      agent.later = [{ type: 'accepted', index: 0, trap: null, digest: '1'.repeat(64), output, corrected: true }]
+      return outputsOf(start({ each: ['a'] }))
+    }
+    expect(await correctTo('1')).toEqual({ a: '1' })
+    await expect(correctTo('2')).rejects.toMatchObject({ code: 'run/overturned' })
+  })
+
   it.each<[object, string]>([
     [{ dryRun: true }, 'there is no option dryRun'],
     [{ dryRun: 1 }, 'there is no option dryRun'],

@@ -186,6 +186,7 @@ export class MockAgent {
   ): string {
     const request = this.requests[index]
     if (request && job?.isReportChecked) request.job = { ...request.job, isReportChecked: true }
+    if (request && job?.difference !== undefined) request.job = { ...request.job, difference: job.difference }
     for (const { task, reason } of rejections)
       this.#rejections.set(`${index}/${task}`, reason === null ? undefined : [{ reason }])
     return ''
@@ -272,6 +273,7 @@ export class MockAgent {
         outputDir: job?.outputDir,
         unsent: job?.unsent,
         isReportChecked: job?.isReportChecked,
+        difference: job?.difference,
       },
       ...counts,
       outcomes: { tasks: inputs.length, succeeded: 0, failed: 0, outputs: 0 },

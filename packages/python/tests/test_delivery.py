@@ -72,7 +72,7 @@ class Differences(ScriptRuns):
             next(askee.map(endless, [0, 1], batch_size=1, compare_seconds=0.5))
             print(len(agent.campaigns["0aaaaaaaaaaa"]["outputs"]))
         """
-        self.assertEqual(self.script(PRELUDE, script), [1])
+        self.assertEqual(self.script(PRELUDE, script), 1)
 
 
 class Corrections(ScriptRuns):

@@ -10,12 +10,12 @@ export function createDifferenceError(difference: string, isStored: boolean): As
     'The job was stopped, because its results may be wrong. If you expect a difference, as in a chaotic simulation, send it again with --compare warn or --no-compare (in Python, compare="warn" or "off").',
     ...(isStored ? ['Its finished results are stored, and are then delivered without being computed again.'] : []),
   ]
-  return new AskeeError('run/result-differs', lines.join('\n'))
+  return new AskeeError('job/result-differs', lines.join('\n'))
 }
 
 /**
  * @param names the names of the campaign's tasks that its job still uses
- * @throws AskeeError `run/result-differs`
+ * @throws AskeeError `job/result-differs`
  */
 export function assertNotStopped({
   campaign,

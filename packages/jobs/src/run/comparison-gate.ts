@@ -1,7 +1,11 @@
 /** Holds the results of a run on the mesh back until its sampled tasks agree with their native runs. */
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import type { CampaignSummaryView } from '@askee/client'
 import { errorCode } from '@askee/core'
+import type { ProgramOutput } from '@askee/wasi'
+import { readCreatedFiles } from '../comparison/native-run.ts'
 import { createDifferenceError } from '../comparison/stopped.ts'
 import type { JobHost } from '../host.ts'
 import type { PlannedTask } from '../planning/tasks.ts'
@@ -13,7 +17,7 @@ import type { MeshRunPlan } from './mesh.ts'
 
 const REJECTION = 'a result of this job differs from the native run'
 
-export interface GatedRun {
+interface GatedRun {
   readonly tasks: readonly PlannedTask[]
   readonly record: RunRecord
   /** The campaigns of earlier runs, by ID. */
@@ -80,7 +84,7 @@ export class ComparisonGate {
 
   /**
    * Stops the job if a result differs. An earlier run's difference stands, unless it is accepted or this comparison agrees.
-   * @throws AskeeError `run/result-differs`
+   * @throws AskeeError `job/result-differs`
    */
   async enforce(): Promise<void> {
     const { nativeCheck, options } = this.#plan
@@ -107,4 +111,11 @@ export class ComparisonGate {
     }
     throw createDifferenceError(difference, options.outputDir !== undefined)
   }
+}
+
+/** Reads the parts of a written result that are compared. */
+export async function readWritten(outputDir: string, name: string, exitCode: number): Promise<ProgramOutput> {
+  const stdout = await readFile(join(outputDir, `${name}.out`))
+  const files = await readCreatedFiles(join(outputDir, `${name}.files`))
+  return { exitCode, stdout, stderr: new Uint8Array(), files }
 }

@@ -1,9 +1,7 @@
-import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { CampaignSummaryView, NodeStatusView, TaskRowsView } from '@askee/client'
-import { errorCode, shellQuote } from '@askee/core'
-import { escapeTerminalText, formatCount } from '@askee/core/text'
-import { formatUndecidedReasons } from '../campaign/advice.ts'
+import { errorCode } from '@askee/core'
+import { formatCount } from '@askee/core/text'
 import { assertInputsFitStorage, MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
 import { resendLostBlocks } from '../campaign/lost-blocks.ts'
 import { retryAcrossAgentRestarts } from '../campaign/restarts.ts'
@@ -15,7 +13,6 @@ import {
 } from '../campaign/send.ts'
 import { reportVolunteerWarnings } from '../campaign/volunteer-warnings.ts'
 import type { NativeCheck } from '../comparison/check.ts'
-import { readCreatedFiles } from '../comparison/native-run.ts'
 import { type Emit, type JobContext, note } from '../events.ts'
 import type { JobHost } from '../host.ts'
 import type { RunOptions } from '../options.ts'
@@ -43,12 +40,14 @@ import { findRemovedTasks, setAsideRemovedTasks } from '../results/set-aside.ts'
 import { isResultsTable, writeResultsTable } from '../results/table.ts'
 import { detectFileChange, detectResultChange, warnAboutChanges } from '../results/verify.ts'
 import { adoptCampaigns, type Batch, findPendingBatches, splitIntoBatches } from './batches.ts'
-import { ComparisonGate } from './comparison-gate.ts'
+import { ComparisonGate, readWritten } from './comparison-gate.ts'
 import { FolderJob } from './folder-job.ts'
 import { IncompleteTasks, type PrepareWhole } from './incomplete.ts'
 import { lowerRunningCampaigns } from './lowering.ts'
+import { findObsolete, isOutdated } from './obsolete.ts'
 import { judgeAgain, reconcileEntry } from './reconcile.ts'
 import { formatSummary, reportProblems } from './report.ts'
+import { reportUndecided } from './undecided.ts'
 
 export interface MeshRunPlan extends CampaignPlan {
   /** The path of the program or script. */
@@ -102,7 +101,7 @@ export async function runOnMesh(
     writeResultsTable(folder, invocation.parameters, rows, okExit, emit)
   }
   const relist = (error: unknown): never => {
-    if (errorCode(error) === 'run/result-differs' && outputDir !== undefined) writeTable(outputDir)
+    if (errorCode(error) === 'job/result-differs' && outputDir !== undefined) writeTable(outputDir)
     throw error
   }
   await run.resume()
@@ -223,23 +222,14 @@ class MeshRun {
     const { failure, written, isObserved, corrected } = this.entryOf(task) ?? {}
     if (isObserved && written && failure !== null)
       this.#plan.nativeCheck.reports.add(job, name, observeStored(written))
-    if (this.#isOutdated(task)) return
+    if (isOutdated(task, this.#record)) return
     const { outputDir = '', okExit } = this.#plan.options
     const error = ignoreAcceptedExitCode(failure, okExit)
     if (error === undefined || this.changed.has(name) || this.changedFiles.has(name)) return
     if (error !== null) return void this.#plan.nativeCheck.offerFailure(job, name, error)
-    this.#plan.nativeCheck.offer(
-      job,
-      name,
-      async () =>
-        this.#collector.endings.get(name)?.output ?? {
-          exitCode: okExit?.find((code) => failure === `exit code ${code}`) ?? 0,
-          stdout: await readFile(join(outputDir, `${name}.out`)),
-          stderr: new Uint8Array(),
-          files: await readCreatedFiles(join(outputDir, `${name}.files`)),
-        },
-      corrected,
-    )
+    const exitCode = okExit?.find((code) => failure === `exit code ${code}`) ?? 0
+    const read = () => this.#collector.endings.get(name)?.output ?? readWritten(outputDir, name, exitCode)
+    this.#plan.nativeCheck.offer(job, name, read, corrected)
   }
 
   /** Collects the results of tasks that have finished since the previous run, and determines which tasks must be submitted. */
@@ -328,39 +318,9 @@ class MeshRun {
     return listed
   }
 
-  /** Whether the task's entry is from another program, input or options. */
-  #isOutdated(task: PlannedTask): boolean {
-    const entry = this.#record.entries.get(task.name)
-    return entry !== undefined && !task.isTaskOf(entry)
-  }
-
-  /**
-   * Cancels the campaigns that admit other volunteers than this run does, or verify its tasks otherwise. With `retryFailed`, it
-   * also cancels those that only run the program from before its fix, so that their results are final.
-   */
+  /** Returns whether there was a campaign to cancel. */
   async #cancelObsolete(): Promise<boolean> {
-    const { admit, retryFailed } = this.#plan.options
-    const verifiedOtherwise = new Set(
-      this.#tasks.flatMap((task) => {
-        const entry = this.#record.entries.get(task.name)
-        return entry !== undefined && task.isVerifiedOtherwise(entry) ? entry.campaign : []
-      }),
-    )
-    const outdated = new Set(this.#tasks.filter((task) => this.#isOutdated(task)).map(({ name }) => name))
-    const needed = new Set(
-      this.#record.entries
-        .entries()
-        .flatMap(([name, { campaign, failure }]) =>
-          outdated.has(name) || failure !== undefined ? [] : [campaign],
-        ),
-    )
-    const stale = new Set(outdated.values().map((name) => this.#record.entries.get(name)?.campaign))
-    const obsolete = this.#job.running.filter(
-      ({ id, admission }) =>
-        (admit && admit !== admission) ||
-        verifiedOtherwise.has(id) ||
-        (retryFailed && stale.has(id) && !needed.has(id)),
-    )
+    const obsolete = findObsolete(this.#job.running, this.#tasks, this.#record, this.#plan.options)
     for (const { id, held = false } of obsolete) {
       this.#plan.assertMaySubmit()
       this.#isHeld ||= held
@@ -409,7 +369,7 @@ class MeshRun {
           `${before} of ${formatCount(this.#tasks.length, 'task')} ${before === 1 ? 'was' : 'were'} sent before`,
         ),
       )
-    const kept = this.#tasks.filter((task) => this.#isOutdated(task)).length
+    const kept = this.#tasks.filter((task) => isOutdated(task, this.#record)).length
     if (kept > 0)
       this.#emit(
         note(
@@ -490,17 +450,7 @@ class MeshRun {
       const own = overview.tasks.filter(({ index }) => names.has(index))
       for (const { index, failure } of own)
         if (failure) this.aborted.set(names.get(index) ?? '', failure.message)
-      const nameOf = (index: number): string => escapeTerminalText(names.get(index) ?? '')
-      for (const line of formatUndecidedReasons(own, awaited.context, nameOf))
-        this.#emit(note('undecided', line.trim()))
-      const late = own.find(({ failure }) => failure?.cause === 'time')
-      if (late !== undefined)
-        this.#emit(
-          note(
-            'advice',
-            `To see what a task writes before its time ends, add: --local --task ${shellQuote(nameOf(late.index))}`,
-          ),
-        )
+      reportUndecided(own, names, awaited.context, this.#emit)
     }
   }
 

@@ -78,4 +78,4 @@ job.Submitter = Submitter
 tasks.Campaign = Campaign
 plain.PlainRuntime.store = lambda *_: {"module": "", "shared": ""}
 # This agent stores nothing that a later run could continue.
-Continuation.applies = lambda _: False
+Continuation.applies = lambda *_: False
