@@ -32,7 +32,12 @@ describe('the TypeScript API', { timeout: 120_000 }, () => {
     const { start, agent } = await createFixture({ a: '1' })
     const correctTo = (text: string) => {
       const output = Buffer.from(encodeProgramOutput(text)).toString('base64')
-      agent.later = [{ type: 'accepted', index: 0, trap: null, digest: '1'.repeat(64), output, corrected: true }]
+      // The long line takes several reads, between which the loop receives the first result.
+      const filler = { type: 'undecidable', index: 1, reason: 'x'.repeat(2 ** 20) }
+      agent.later = [
+        filler,
+        { type: 'accepted', index: 0, trap: null, digest: '1'.repeat(64), output, corrected: true },
+      ]
       return outputsOf(start({ each: ['a'] }))
     }
     expect(await correctTo('1')).toEqual({ a: '1' })

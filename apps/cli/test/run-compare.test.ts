@@ -47,7 +47,10 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
 
   it('WSM-12 computes the sample first, and delivers nothing until a difference is accepted', async () => {
     const { compare, run, at, agent } = await withNative('sed s/^4$/5/')
-    const stopped = { code: 'job/result-differs', message: expect.stringMatching(/^d differs.*--compare warn/s) }
+    const stopped = {
+      code: 'job/result-differs',
+      message: expect.stringMatching(/^d differs.*--compare warn/s),
+    }
     const saved = () => [...'abcd'].filter((name) => existsSync(at(`out/${name}.out`)))
     await expect(compare([...'abcd'])).rejects.toMatchObject(stopped)
     expect([agent.requests[0]?.taskNames, saved()]).toEqual([[...'acdb'], []])

@@ -163,7 +163,7 @@ async function runOnMesh(
       results,
     ],
     ...(exitCode === 0 ? [] : ['--ok-exit', String(exitCode)]),
-    ...['--compare-with', native, '--compare-time', '5m'],
+    ...['--compare-with', native, '--compare-time', '5m', '--compare', 'warn'],
     ...(stdin === undefined ? [] : ['--each', stdin]),
     ...(shared.length === 0 ? [] : ['--files', ...shared]),
     ...['--', ...args],

@@ -355,20 +355,20 @@ function selectSample<Task>(tasks: readonly Task[]): Task[] {
 }
 
 function describeDifference(name: string, { place, task, native }: Difference, cause: string): string {
-    let at = 0
-    while (task?.[at] !== undefined && task[at] === native?.[at]) at++
-    const start = Math.max(0, at - EXCERPT_LENGTH / 2)
-    const end = start + EXCERPT_LENGTH
-    const excerpt = (line: string | undefined): string =>
-      line === undefined
-        ? '(missing)'
-        : `${start > 0 ? '…' : ''}${escapeTerminalText(line.slice(start, end))}${line.length > end ? '…' : ''}`
-    const lines = [
-      `${escapeTerminalText(name)} differs from the native run (${escapeTerminalText(place)})`,
-      `task:   ${excerpt(task)}`,
-      `native: ${excerpt(native)}`,
-      cause,
-    ]
+  let at = 0
+  while (task?.[at] !== undefined && task[at] === native?.[at]) at++
+  const start = Math.max(0, at - EXCERPT_LENGTH / 2)
+  const end = start + EXCERPT_LENGTH
+  const excerpt = (line: string | undefined): string =>
+    line === undefined
+      ? '(missing)'
+      : `${start > 0 ? '…' : ''}${escapeTerminalText(line.slice(start, end))}${line.length > end ? '…' : ''}`
+  const lines = [
+    `${escapeTerminalText(name)} differs from the native run (${escapeTerminalText(place)})`,
+    `task:   ${excerpt(task)}`,
+    `native: ${excerpt(native)}`,
+    cause,
+  ]
   return lines.join('\n  ')
 }
 

@@ -8,7 +8,9 @@ export function createDifferenceError(difference: string, isStored: boolean): As
   const lines = [
     ...difference.split('\n').map(escapeTerminalText),
     'The job was stopped, because its results may be wrong. If you expect a difference, as in a chaotic simulation, send it again with --compare warn or --no-compare (in Python, compare="warn" or "off").',
-    ...(isStored ? ['Its finished results are stored, and are then delivered without being computed again.'] : []),
+    ...(isStored
+      ? ['Its finished results are stored, and are then delivered without being computed again.']
+      : []),
   ]
   return new AskeeError('job/result-differs', lines.join('\n'))
 }

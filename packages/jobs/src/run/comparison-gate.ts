@@ -4,18 +4,25 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import type { CampaignSummaryView } from '@askee/client'
 import { errorCode } from '@askee/core'
-import type { ProgramOutput } from '@askee/wasi'
+import type { PreparedTask, ProgramOutput } from '@askee/wasi'
+import type { NativeCheck } from '../comparison/check.ts'
 import { readCreatedFiles } from '../comparison/native-run.ts'
 import { createDifferenceError } from '../comparison/stopped.ts'
 import type { JobHost } from '../host.ts'
+import type { RunOptions } from '../options.ts'
 import type { PlannedTask } from '../planning/tasks.ts'
 import { decodeOutcome, ignoreAcceptedExitCode } from '../results/outputs.ts'
 import type { RunRecord, RunRecordEntry } from '../results/record.ts'
 import { setRejection } from '../results/rejection.ts'
 import { ignoreEnded } from './folder-job.ts'
-import type { MeshRunPlan } from './mesh.ts'
 
 const REJECTION = 'a result of this job differs from the native run'
+
+interface Plan {
+  readonly task: Pick<PreparedTask, 'kind'>
+  readonly options: RunOptions
+  readonly nativeCheck: NativeCheck
+}
 
 interface GatedRun {
   readonly tasks: readonly PlannedTask[]
@@ -25,16 +32,18 @@ interface GatedRun {
   entryOf(task: PlannedTask): RunRecordEntry | undefined
   /** Offers a written result to the native check. */
   offer(task: PlannedTask): void
+  /** Called after the written results have been rejected. */
+  onRejected(): void
 }
 
 export class ComparisonGate {
   readonly #client: JobHost
-  readonly #plan: MeshRunPlan
+  readonly #plan: Plan
   readonly #run: GatedRun
   /** The campaigns whose label this run has removed. */
   readonly #cleared = new Set<string>()
 
-  constructor(client: JobHost, plan: MeshRunPlan, run: GatedRun) {
+  constructor(client: JobHost, plan: Plan, run: GatedRun) {
     this.#client = client
     this.#plan = plan
     this.#run = run
@@ -55,7 +64,8 @@ export class ComparisonGate {
     for (const task of sample) offer(task)
     const unfinished = sample.filter((task) => entryOf(task)?.failure === undefined)
     for (const [campaign, awaited] of Map.groupBy(unfinished, (task) => entryOf(task)?.campaign))
-      if (campaign) await this.#preview(campaign, new Map(awaited.map((task) => [entryOf(task)?.index, task])))
+      if (campaign)
+        await this.#preview(campaign, new Map(awaited.map((task) => [entryOf(task)?.index, task])))
   }
 
   async #preview(campaign: string, awaited: Map<number | undefined, PlannedTask>): Promise<void> {
@@ -102,8 +112,10 @@ export class ComparisonGate {
     }
     for (const task of tasks) {
       const isSuccess = ignoreAcceptedExitCode(entryOf(task)?.failure, options.okExit) === null
-      if (isSuccess && options.outputDir !== undefined) setRejection(record, options.outputDir, task.name, REJECTION)
+      if (isSuccess && options.outputDir !== undefined)
+        setRejection(record, options.outputDir, task.name, REJECTION)
     }
+    this.#run.onRejected()
     for (const { id, state } of await this.#client.campaigns(campaigns)) {
       if (!campaigns.includes(id)) continue
       if (state === 'running') await this.#client.cancelled(id, REJECTION).catch(ignoreEnded)

@@ -1,6 +1,5 @@
 import { join } from 'node:path'
 import type { CampaignSummaryView, NodeStatusView, TaskRowsView } from '@askee/client'
-import { errorCode } from '@askee/core'
 import { formatCount } from '@askee/core/text'
 import { assertInputsFitStorage, MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
 import { resendLostBlocks } from '../campaign/lost-blocks.ts'
@@ -88,7 +87,8 @@ export async function runOnMesh(
       invocation.parameters,
       context,
     )
-  const run = new MeshRun(client, { ...plan, rowsOf }, record, tasks, context.emit)
+  const relist = (): void => void (outputDir && writeTable(outputDir))
+  const run = new MeshRun(client, { ...plan, rowsOf, relist }, record, tasks, context.emit)
   const writeTable = (folder: string, emit: Emit = () => {}): void => {
     // The agent builds the table of its own jobs on request.
     if (plan.options.isStaging) return
@@ -100,12 +100,8 @@ export async function runOnMesh(
     }))
     writeResultsTable(folder, invocation.parameters, rows, okExit, emit)
   }
-  const relist = (error: unknown): never => {
-    if (errorCode(error) === 'job/result-differs' && outputDir !== undefined) writeTable(outputDir)
-    throw error
-  }
   await run.resume()
-  if (!plan.nativeCheck.isDecisive) await run.gate.enforce().catch(relist)
+  if (!plan.nativeCheck.isDecisive) await run.gate.enforce()
   await run.send(() => invocation.common.assertUnchanged())
   sending.dispose()
   // An interrupted run must not leave a table that lists the results that it replaces.
@@ -119,13 +115,10 @@ export async function runOnMesh(
     )
   }
   plan.nativeCheck.start(jobs)
-  await run.wait().catch(relist)
+  await run.wait()
   await run.resendIncomplete(() => invocation.common.assertUnchanged())
   // A sampled task that was corrected or sent again is compared only now.
-  await run.gate.enforce().catch((error: unknown) => {
-    for (const task of tasks) run.announce(task)
-    relist(error)
-  })
+  await run.gate.enforce()
   const campaigns = await retryAcrossAgentRestarts(client, () => run.withdrawDoubted(), context.emit)
   for (const task of tasks) run.announce(task)
   if (outputDir !== undefined) writeTable(outputDir, context.emit)
@@ -138,6 +131,7 @@ export async function runOnMesh(
 
 interface RowPlan extends MeshRunPlan {
   readonly rowsOf: (tasks: readonly PlannedTask[]) => TaskRowsView
+  readonly relist: () => void
 }
 
 /** The state of one `askee run` on the mesh, with a method for each phase: resume, send, wait and conclude. */
@@ -191,8 +185,17 @@ class MeshRun {
       store: this.#job.storeRejections.bind(this.#job),
     }
     this.#collector = new ResultCollector({ ...plan, onResult, judge }, record, emit)
-    const [entryOf, offer] = [this.entryOf.bind(this), this.#offer.bind(this)]
-    this.gate = new ComparisonGate(client, plan, { tasks, record, stored: () => this.#stored, entryOf, offer })
+    this.gate = new ComparisonGate(client, plan, {
+      tasks,
+      record,
+      stored: () => this.#stored,
+      entryOf: (task) => this.entryOf(task),
+      offer: (task) => this.#offer(task),
+      onRejected: () => {
+        for (const task of tasks) this.#onResult(task)
+        plan.relist()
+      },
+    })
   }
 
   announce(task: PlannedTask): void {

@@ -30,11 +30,15 @@ export function findObsolete(
   const needed = new Set(
     record.entries
       .entries()
-      .flatMap(([name, { campaign, failure }]) => (outdated.has(name) || failure !== undefined ? [] : [campaign])),
+      .flatMap(([name, { campaign, failure }]) =>
+        outdated.has(name) || failure !== undefined ? [] : [campaign],
+      ),
   )
   const stale = new Set(outdated.values().map((name) => record.entries.get(name)?.campaign))
   return running.filter(
     ({ id, admission }) =>
-      (admit && admit !== admission) || verifiedOtherwise.has(id) || (retryFailed && stale.has(id) && !needed.has(id)),
+      (admit && admit !== admission) ||
+      verifiedOtherwise.has(id) ||
+      (retryFailed && stale.has(id) && !needed.has(id)),
   )
 }

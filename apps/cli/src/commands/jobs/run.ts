@@ -115,7 +115,10 @@ export function runProgramCommand(): Command {
       'also run up to three tasks with this native build or interpreter, and compare the results. Default for .py: python3',
     )
     .addOption(
-      new Option('--compare <level>', 'whether a difference from the native run stops the job, or causes a warning')
+      new Option(
+        '--compare <level>',
+        'whether a difference from the native run stops the job, or causes a warning',
+      )
         .choices(['warn', 'error'])
         .default('error'),
     )

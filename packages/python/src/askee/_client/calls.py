@@ -221,7 +221,9 @@ class Calls:
             # The cost of a part of the group must not size later batches.
             self._rounds.fuel = 0
             self._finish()
-        raise create_error(difference, is_stored=campaigns is not None and job.continuation.applies(len(self._items)))
+        raise create_error(
+            difference, is_stored=campaigns is not None and job.continuation.applies(len(self._items))
+        )
 
     def _note_delivery(self, results: list[Result]) -> None:
         """Tracks the results that the script gets. After the last one, records that for a later run."""
