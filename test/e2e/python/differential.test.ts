@@ -71,7 +71,7 @@ describe('generated programs', () => {
   })
 
   it.concurrent.for(SEEDS)(
-    'WSM-12 seed %i gives the native values, or names the true cause',
+    'WSM-12 seed %i gives the native values, or fails and names the true cause',
     async (seed) => {
       const researcher = new Researcher(drawScenario(seed), installation, mesh.directory)
       const replay = `To replay it, with its files and messages: ASKEE_SEEDS=${seed} npm run test:e2e -- python/differential`

@@ -25,8 +25,6 @@ export interface Observation {
   readonly warnings: readonly string[]
   /** Other messages, such as which packages are sent. */
   readonly notices: readonly string[]
-  /** The summary of the comparison. */
-  readonly summary?: string
   readonly id?: string
   readonly confidence?: { readonly results: number; readonly refereed: number; readonly summary: string }
 }
@@ -44,7 +42,6 @@ interface Cause {
   readonly tally?: RegExp
 }
 
-const AGREEMENT = /none differed|no difference/
 /** Finds the path in "looked for 'a.csv'", in "listed data, but data/b.csv", and in Python's own error. */
 const LACKING_PATH = /(?:looked for (?:the folder )?|, but |No such file or directory: )'?([^'\s,]+)/g
 const INTRUDING_PATH = /\bfrom '?([^'\s,]*[^'\s,.])/g
@@ -59,7 +56,13 @@ export function judgeRun(scenario: Scenario, run: Run, seen: Observation): Viola
   const unfounded = alarms
     .filter((alarm) => !causes.some((cause) => cause.isNamedBy(alarm) || cause.tally?.test(alarm)))
     .map((detail) => ({ rule: causes.length ? 'an alarm names no true cause' : 'a false alarm', detail }))
-  if (seen.refusal !== undefined) return unfounded
+  if (seen.refusal !== undefined) {
+    const leaked = seen.delivered.filter(({ error }) => error === undefined)
+    return [
+      ...unfounded,
+      ...leaked.map((one) => ({ rule: 'a value beside a refusal', detail: JSON.stringify(one) })),
+    ]
+  }
   if (seen.delivered.length !== run.items.length)
     return [
       { rule: 'results are missing', detail: `${seen.delivered.length} of ${run.items.length} arrived` },
@@ -105,26 +108,16 @@ function judgeItem(scenario: Scenario, run: Run, seen: Observation, position: nu
   if (differences.length === 0) return []
 
   const detail = `item ${item} gives ${JSON.stringify(delivered)}, but natively ${JSON.stringify(native)}`
-  const violations: Violation[] = []
-  // A difference needs a cause in the part that differs. One warning is enough to cast doubt on the whole value.
-  const causesOf = (parts: readonly Part[]) => [
-    ...listCodeCauses(scenario, run),
-    ...listItemCauses({ ...scenario, parts }, run, item),
-  ]
-  const isExplicable = differences.every((part) => causesOf(part ? [part] : scenario.parts).length > 0)
-  const causes = causesOf(scenario.parts)
-  const messages = [...seen.warnings, ...seen.notices, delivered.error ?? '']
-  if (!isExplicable || !causes.some((cause) => messages.some(cause.isNamedBy))) {
+  const { error } = delivered
+  if (error === undefined) {
     const kinds = [...new Set(differences.map((part) => part?.kind ?? 'failure'))].join(', ')
-    const known = [...new Set(causes.map(({ description }) => description))].join(', ') || 'none'
-    violations.push({
-      rule: `a wrong value without its cause (${kinds})`,
-      detail: `${detail}. Causes: ${known}`,
-    })
+    return [{ rule: `a wrong value (${kinds})`, detail }]
   }
-  if (delivered.error === undefined && AGREEMENT.test(seen.summary ?? ''))
-    violations.push({ rule: 'agreement beside a wrong value', detail: `${detail}. ${seen.summary}` })
-  return violations
+  const causes = [...listCodeCauses(scenario, run), ...listItemCauses(scenario, run, item)]
+  const messages = [...seen.warnings, ...seen.notices, error]
+  if (causes.some((cause) => messages.some(cause.isNamedBy))) return []
+  const known = [...new Set(causes.map(({ description }) => description))].join(', ') || 'none'
+  return [{ rule: 'a failure without its cause', detail: `${detail}. Causes: ${known}` }]
 }
 
 /** Returns the range of the dates that a task may read. Each item starts a second after the last. */

@@ -50,15 +50,15 @@ class Run(logging.Handler):
         self._seen["delivered"] = [describe_result(result) for result in results]
         with contextlib.suppress(askee.TaskFailed):
             results.values()
-        self._seen.update(id=results.id, confidence=results.confidence, summary=results.comparison["summary"])
+        self._seen.update(id=results.id, confidence=results.confidence)
 
     def use_executor(self, executor):
         with executor:
             futures = [executor.submit(self._function, item) for item in self._items]
-        self._seen["summary"] = executor.comparison["summary"]
         for future in futures:
             error = future.exception()
-            if isinstance(error, askee.AskeeError) and not isinstance(error, askee.TaskFailed):
+            is_own_failure = isinstance(error, askee.TaskFailed) and not isinstance(error, askee.ResultDiffers)
+            if isinstance(error, askee.AskeeError) and not is_own_failure:
                 raise error
             self._seen["delivered"].append({"error": str(error)} if error else describe(future.result()))
 

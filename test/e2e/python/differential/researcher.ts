@@ -117,14 +117,15 @@ export class Researcher {
     this.transcript.push(`askee ${args.join(' ')}`)
     const lines = `${stderr}\n${stdout}`.split(/\n(?!\s)/).filter(Boolean)
     const native: Outcome[] = JSON.parse(await this.#runPython(RECORDER, 'script', JSON.stringify(run.items)))
+    const refusal = /^askee: job\/result-differs.*/ms.exec(stderr)?.[0]
     return {
+      ...(refusal && { refusal }),
       startedAt,
       endedAt,
       native,
       delivered: run.items.flatMap((item) => readResult(join(output, `n=${item}`)) ?? []),
       warnings: lines.filter((line) => /^warning/i.test(line)),
       notices: lines.filter((line) => !/^warning/i.test(line)),
-      summary: lines.filter((line) => /\bcompar/i.test(line)).join(' '),
     }
   }
 
@@ -160,8 +161,8 @@ const RECORDER = join(import.meta.dirname, 'recorder.py')
 /** Reads what `askee run` has saved for a task, given the path of its files without their suffixes. */
 function readResult(stem: string): Outcome | undefined {
   const read = (path: string) => readFileSync(path, 'utf8')
-  if (!existsSync(`${stem}.out`))
-    return existsSync(`${stem}.err`) ? { error: read(`${stem}.err`) } : undefined
+  if (existsSync(`${stem}.failed`)) return { error: existsSync(`${stem}.err`) ? read(`${stem}.err`) : '' }
+  if (!existsSync(`${stem}.out`)) return undefined
   const folder = `${stem}.files`
   const names = globSync('**', { cwd: folder }).filter((name) => statSync(join(folder, name)).isFile())
   const files = Object.fromEntries(names.map((name) => [name, read(join(folder, name))]))
