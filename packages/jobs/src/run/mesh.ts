@@ -43,7 +43,7 @@ import { ComparisonGate, readWritten } from './comparison-gate.ts'
 import { FolderJob } from './folder-job.ts'
 import { IncompleteTasks, type PrepareWhole } from './incomplete.ts'
 import { lowerRunningCampaigns } from './lowering.ts'
-import { findObsolete, isOutdated } from './obsolete.ts'
+import { findObsolete, isOutdated, reportEarlierTasks } from './obsolete.ts'
 import { judgeAgain, reconcileEntry } from './reconcile.ts'
 import { formatSummary, reportProblems } from './report.ts'
 import { reportUndecided } from './undecided.ts'
@@ -364,22 +364,7 @@ class MeshRun {
       if (await this.#job.followCancellation(sent)) break
       if (sent.length === 1 && unsent > 0) await this.#job.giveHeadStart(sent[0] as string)
     }
-    const before = this.#tasks.length - this.#unsent.length
-    if (before > 0)
-      this.#emit(
-        note(
-          'submitted',
-          `${before} of ${formatCount(this.#tasks.length, 'task')} ${before === 1 ? 'was' : 'were'} sent before`,
-        ),
-      )
-    const kept = this.#tasks.filter((task) => isOutdated(task, this.#record)).length
-    if (kept > 0)
-      this.#emit(
-        note(
-          'stale-result',
-          `kept ${formatCount(kept, 'task')} of an earlier program, input or options. A run without --retry-failed computes them again`,
-        ),
-      )
+    reportEarlierTasks(this.#tasks, this.#unsent.length, this.#record, this.#emit)
     const awaited = new Set(this.#awaited.keys())
     await this.#job.retire(awaited, this.#replaced)
     await warnAboutOtherCampaigns(

@@ -1,5 +1,7 @@
-/** Finds the work of earlier runs that a run on the mesh no longer wants. */
+/** Finds and reports the work of earlier runs that a run on the mesh keeps, or no longer wants. */
 import type { CampaignSummaryView } from '@askee/client'
+import { formatCount } from '@askee/core/text'
+import { type Emit, note } from '../events.ts'
 import type { RunOptions } from '../options.ts'
 import type { PlannedTask } from '../planning/tasks.ts'
 import type { RunRecord } from '../results/record.ts'
@@ -41,4 +43,21 @@ export function findObsolete(
       verifiedOtherwise.has(id) ||
       (retryFailed && stale.has(id) && !needed.has(id)),
   )
+}
+
+/** @param sent the number of tasks that this run has sent */
+export function reportEarlierTasks(
+  tasks: readonly PlannedTask[],
+  sent: number,
+  record: RunRecord,
+  emit: Emit,
+): void {
+  const before = tasks.length - sent
+  const verb = before === 1 ? 'was' : 'were'
+  if (before > 0)
+    emit(note('submitted', `${before} of ${formatCount(tasks.length, 'task')} ${verb} sent before`))
+  const kept = tasks.filter((task) => isOutdated(task, record)).length
+  if (kept === 0) return
+  const text = `kept ${formatCount(kept, 'task')} of an earlier program, input or options. A run without --retry-failed computes them again`
+  emit(note('stale-result', text))
 }
