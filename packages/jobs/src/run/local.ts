@@ -129,12 +129,17 @@ export async function runLocally(
   const nameOf = ({ number, input, label }: JobDefinition): string =>
     tasks[number - 1]?.name ??
     ([input.path && relative(context.root, input.path), label].filter(Boolean).join() || 'output')
+  const inputOf = (job: JobDefinition): Uint8Array => {
+    const task = tasks[job.number - 1]
+    return encode(job, job.input.read()).encode(task ? task.conditions : conditionSource.create())
+  }
   nativeCheck.start(chosen)
   await withExecutor(policy, async (executor) => {
-    const sampled = new Map<JobDefinition, LocalResult>()
+    const sampled = new Map<JobDefinition, { input: Uint8Array; result: LocalResult }>()
     for (const job of nativeCheck.selectDecisive(chosen)) {
-      const result = await executeTask(executor, encode(job, job.input.read()))
-      sampled.set(job, result)
+      const input = inputOf(job)
+      const result = await executeTask(executor, input)
+      sampled.set(job, { input, result })
       if (result.ending.trap === null) nativeCheck.preview(job, nameOf(job), result.ending.output)
       const difference = await nativeCheck.settle()
       if (difference !== undefined) throw createDifferenceError(difference, false)
@@ -146,11 +151,10 @@ export async function runLocally(
       const i = first + offset
       const isKept = verified[i] === true
       const named = isKept ? undefined : tasks[i]
-      const conditions = tasks[i] === undefined ? conditionSource.create() : tasks[i].conditions
-      const input = encode(job, job.input.read()).encode(conditions)
+      const input = sampled.get(job)?.input ?? inputOf(job)
       // The entry matches no task, so a verified result replaces this one.
       if (named !== undefined) reserveResultNames([named], record, outputDir, emit)
-      const executed = sampled.get(job) ?? (await executeTask(executor, input))
+      const executed = sampled.get(job)?.result ?? (await executeTask(executor, input))
       const name = nameOf(job)
       const hasFailed = ignoreAcceptedExitCode(describeFailure(executed.ending), okExit) !== null
       const observation = observe(executed.ending.output)
