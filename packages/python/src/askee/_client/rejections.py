@@ -7,7 +7,7 @@ the same, in apps/cli/src/commands/jobs/job-warnings.ts.
 """
 
 import logging
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
 from .._agent import Agent
@@ -32,7 +32,7 @@ def with_origins(task: Result, calls: list[Result]) -> list[Result]:
 
 def store_rejections(agent: Agent, results: Iterable[Result]) -> None:
     """Sends the verdicts that differ from those that the agent has."""
-    changes: dict[str, list[dict[str, object]]] = {}
+    changes: dict[str, list[Mapping[str, object]]] = {}
     for result in results:
         if (origin := result._origin) and result._rejection != origin.rejection:
             call = {} if origin.call is None else {"call": origin.call}

@@ -61,7 +61,7 @@ def patch_numpy(numpy: Any) -> None:
 
         return call
 
-    numpy.seterr = sys.modules[seterr.__globals__["__name__"]].seterr = checked_seterr
+    numpy.seterr = seterr.__globals__["seterr"] = checked_seterr
     errstate.__enter__, errstate.__call__ = checked_enter, checked_decorate
 
 
