@@ -37,6 +37,7 @@ const NOT_AFTER: Readonly<Record<string, readonly unknown[]>> = {
   'inquire-size': ['write-part'],
   backspace: ['write-part'],
   endfile: ['read-part', 'endfile'],
+  'write-part': ['endfile'],
 }
 
 export class CaseGenerator {
