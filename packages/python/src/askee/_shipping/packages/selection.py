@@ -86,7 +86,8 @@ class Packages:
         self.named_paths: set[str] = set()
         #: Whether tasks get `_DISABLED_JIT` in place of Numba.
         self._replaces_numba = _is_jit_disabled()
-        self._has = lambda top: has(top) or (top == "numba" and self._replaces_numba)
+        provided = {"numba"} if self._replaces_numba else set()
+        self._has: Callable[[str], bool] = lambda top: top in provided or has(top)
         self._naming = naming
         self._environment = current_environment()
         table = limits or {}
