@@ -35,7 +35,7 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
 /** After these statements, gfortran reports an old size, adds an empty line, or fills the file with zeros. */
 const NOT_AFTER: Readonly<Record<string, readonly unknown[]>> = {
   'inquire-size': ['write-part'],
-  backspace: ['write-part'],
+  backspace: ['write-part', 'endfile'],
   endfile: ['read-part', 'endfile'],
   'write-part': ['endfile'],
 }
