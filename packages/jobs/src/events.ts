@@ -61,7 +61,6 @@ export type NoticeCode =
   | 'unchecked-script'
   | 'undecided'
   | 'unknown-option'
-  | 'unread-pipe'
   | 'unreturned-file'
   | 'unsent-folder'
   | 'unused-parameter'

@@ -5,7 +5,7 @@
  */
 import { inputRead, inputSize, programStart } from './abi'
 import { startDateAt } from './clock'
-import { initDescriptors } from './descriptors'
+import { getInode, initDescriptors } from './descriptors'
 import {
   addFixedEntry, displaceEntry, ENTRY_INODE, findEntry, initDirectories, rootDirectory, setName, unhideEntry,
 } from './directory'
@@ -15,6 +15,7 @@ import { allocateOrTrap, getField, getField64, heapBase, initMemory, setField, s
 import { createInode, IN_INPUT, inodeType, setAllTimes, TYPE_DIRECTORY } from './nodes'
 import { finishOutput, initOutput, isPlainMode } from './output'
 import { seedRandom } from './random'
+import { watchEmptyInput } from './report'
 import { openStandardFiles } from './standard-files'
 
 export { clock_res_get, clock_time_get, poll_oneoff } from './clock'
@@ -106,6 +107,7 @@ function start(): void {
   initDirectories(createRoot())
   addInputFiles()
   openStandardFiles(headerField(STDIN), headerField(STDIN + 4))
+  if (!isPlainMode && headerField(STDIN + 4) == 0) watchEmptyInput(getInode(0))
   programStart()
   if (isPlainMode && exitCode != 0) unreachable()
   finishOutput(exitCode)

@@ -11,6 +11,7 @@ import {
   inodeNumber, inodeSize, inodeSource, inodeType, setTimes, STDERR, TYPE_DIRECTORY, TYPE_FILE, TYPE_STREAM, writeStat,
 } from './nodes'
 import { writeStream } from './output'
+import { reportRead } from './report'
 import { DOT, SLASH } from './resolve'
 
 /** The descriptor of the root, which is the only preopened directory. */
@@ -40,6 +41,7 @@ export function fd_pread(fd: i32, vectors: u32, count: u32, position: u64, resul
   const error = checkSeekable(fd)
   if (error != OK) return error
   if (!hasRight(fd, RIGHT_READ)) return BADF
+  reportRead(getInode(fd))
   let total: u32 = 0
   for (let vector = vectors; vector < vectors + count * 8; vector += 8) {
     const length = load<u32>(vector + 4)

@@ -18,6 +18,7 @@ export const MISSED: u64 = 0x2d_6465_7373_696d // "missed-"
 export const MADE: u64 = 0x2d_6564_616d // "made-"
 export const LISTED: u64 = 0x2d_6465_7473_696c // "listed-"
 const DATE: u64 = 0x6574_6164 // "date"
+const STDIN: u64 = 0x6e_6964_7473 // "stdin"
 const FOLDER_START: u64 = 0x2d_6565_6b73_612e // ".askee-"
 const FOLDER_END: u64 = 0x2f_7472_6f70_6572 // "report/"
 
@@ -27,6 +28,8 @@ let findings: u32 = 0
 let reported: u32 = 0
 let marker: u32 = 0
 let hasReadDate: bool = false
+/** The inode of an empty standard input, until the program has read it. */
+let unreadInput: u32 = 0
 
 export function enableReport(): void {
   isEnabled = true
@@ -35,6 +38,17 @@ export function enableReport(): void {
 export function reportDate(): void {
   if (isEnabled && !hasReadDate) beginFinding(DATE, 0)
   hasReadDate = true
+}
+
+/** An interpreter's script cannot report that it reads this input, so every described program does. */
+export function watchEmptyInput(inode: u32): void {
+  unreadInput = inode
+}
+
+export function reportRead(inode: u32): void {
+  if (inode != unreadInput) return
+  unreadInput = 0
+  beginFinding(STDIN, 0)
 }
 
 /** Reports a path that starts at a directory, once. A created path is reported only to cancel an earlier miss. */

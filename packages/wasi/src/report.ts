@@ -7,12 +7,14 @@
 const MAX_REPORTED_PATHS = 100
 /** Matches the name of a finding. A path is in hexadecimal. */
 const FINDING =
-  /^\.askee-report\/(?:(date|clock)|(missed|made|listed|moved|left|variables)-((?:[0-9a-f]{2}){1,500}))$/
+  /^\.askee-report\/(?:(date|clock|stdin)|(missed|made|listed|moved|left|variables)-((?:[0-9a-f]{2}){1,500}))$/
 
 /** It comes from volunteers. Relative paths start at the task's folder. */
 export interface TaskReport {
   /** `possibly` if compiled code in Python has read a clock that may have been a timer. */
   readonly readDate?: 'yes' | 'possibly' | undefined
+  /** Set if it has read a standard input that was empty. */
+  readonly readEmptyInput?: true | undefined
   /** The paths that the task looked for in vain. */
   readonly missed?: string[] | undefined
   /** The folders that it listed. */
@@ -42,6 +44,7 @@ export function extractReport<File extends { readonly path: string }>(
   for (const file of all) {
     const [finding, clock, kind, hex = ''] = (sizeOf(file) === 0 && FINDING.exec(file.path)) || []
     if (finding === undefined) files.push(file)
+    else if (clock === 'stdin') report.readEmptyInput = true
     else if (clock !== undefined) report.readDate = clock === 'date' ? 'yes' : (report.readDate ?? 'possibly')
     // A compiled program may test for a path before it creates it.
     else if (kind === 'made') found.missed.delete(hex)

@@ -24,6 +24,8 @@ export interface InputFile {
   readonly path: string | null
   /** Whether the task gets a whole folder. */
   readonly isFolder?: boolean
+  /** Whether the command's standard input is a pipe, so that a task which reads its own gets nothing instead of that. */
+  readonly isUnreadPipe?: boolean
   /** Returns the content, which is empty for a folder. It can be called repeatedly, even for a pipe. */
   readonly read: () => Uint8Array
 }
@@ -46,7 +48,7 @@ export async function findInputs(
 ): Promise<InputFile[]> {
   if (each !== undefined && inputDir !== undefined) throw usageError('give --each or --input-dir, not both')
   if (each === undefined && inputDir === undefined)
-    return [usesStdio ? standardInput(emit) : { path: null, read: () => new Uint8Array() }]
+    return [usesStdio ? standardInput() : { path: null, read: () => new Uint8Array() }]
   const folders: string[] = []
   const onFolder = (path: string): void => void folders.push(path)
   const listed =
@@ -157,23 +159,15 @@ function listInputFiles(directory: string, onFolder: (path: string) => void, emi
 }
 
 /** Uses standard input as the task's input if it is redirected from a file. A pipe is not read, as it may never end. */
-function standardInput(emit: Emit): InputFile {
+function standardInput(): InputFile {
   let found: Stats | undefined
   try {
     found = fstatSync(0)
   } catch {
     // Standard input is closed.
   }
-  if (found?.isFIFO() === true) {
-    emit(
-      warning(
-        'unread-pipe',
-        `standard input is a pipe, and is not read. To use it as the input: --each ${STANDARD_INPUT}`,
-      ),
-    )
-  }
   const bytes = found?.isFile() === true ? createInputReader(STANDARD_INPUT)() : new Uint8Array()
-  return { path: null, read: () => bytes }
+  return { path: null, isUnreadPipe: found?.isFIFO() === true, read: () => bytes }
 }
 
 /** Returns a function that reads an input file. Reading synchronously is several times faster for many small files. */

@@ -71,6 +71,7 @@ const entrySchema = z.object({
       /** What the task has reported, so that a run which reuses the result judges it again. */
       report: z
         .object({
+          readEmptyInput: z.literal(true).optional(),
           readDate: z.enum(['yes', 'possibly']).optional(),
           missed: pathsSchema,
           listed: pathsSchema,

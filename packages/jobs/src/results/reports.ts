@@ -13,6 +13,9 @@ const MAX_LISTED = 10
 /** A task reports no more paths of each kind. */
 const MAX_REPORTED_PATHS = 100
 
+const UNREAD_PIPE =
+  'read its standard input, but a pipe is not sent, because it may never end. To send it, add --each /dev/stdin. For an empty input, add </dev/null'
+
 export interface Observation {
   readonly report?: TaskReport | undefined
   /** The paths of the files that the task created. */
@@ -56,10 +59,13 @@ export class TaskReports {
     const isTested = mayTest && missed.length + listed.length + moved.length + variables.length > 0
     const paths = isTested ? this.#getUnsentPaths() : undefined
     const { inputPaths = [], attached } = paths ? this.#job.invocation.commandOf(task) : {}
-    const reason = paths?.judge(
-      { ...report, variables: variables.filter((name) => Object.hasOwn(process.env, name)) },
-      { input: task.input.path, own: [...inputPaths, ...(attached?.keys() ?? [])], created },
-    )
+    const reason =
+      task.input.isUnreadPipe && report.readEmptyInput
+        ? UNREAD_PIPE
+        : paths?.judge(
+            { ...report, variables: variables.filter((name) => Object.hasOwn(process.env, name)) },
+            { input: task.input.path, own: [...inputPaths, ...(attached?.keys() ?? [])], created },
+          )
     this.#findings.set(task, {
       name: this.#nameOf(resultName),
       missed: missed[0],
