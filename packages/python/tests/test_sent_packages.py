@@ -162,14 +162,14 @@ class Fallbacks(Projects):
 
 
 class UpgradedPackages(Projects):
-    def test_a_package_that_has_changed_since_its_import_causes_a_warning(self):
+    def test_a_package_that_has_changed_since_its_import_is_refused(self):
         self.install("upgraded", {"upgraded.py": "FACTOR = 2"})
         self.addCleanup(sys.modules.pop, "upgraded")
         importlib.import_module("upgraded")
         self.assertEqual((self.send("import upgraded"), self.warnings), (["upgraded.py"], []))
         self.write({"upgraded.py": "FACTOR = 3"})
-        self.send("import upgraded")
-        self.assertRegex(self.warnings[0], "upgraded have changed since it was imported")
+        with self.assertRaisesRegex(askee.AskeeError, "upgraded have changed since it was imported"):
+            self.send("import upgraded")
 
     def test_a_hard_link_to_a_file_of_an_old_package_is_no_change(self):
         self.install("old", {"old.py": ""})

@@ -78,18 +78,19 @@ def may_be_edited(module: ModuleType) -> bool:
     return _was_rewritten(module)
 
 
-def describe_rewritten_packages(files: Mapping[str, Path]) -> Iterator[str]:
+def refuse_rewritten_packages(files: Mapping[str, Path]) -> None:
     """
-    Warns of each installed package that was edited or upgraded after its import.
+    Raises `askee/no-source` for an installed package that was edited or upgraded after its import.
 
     :param files: the sent files of installed packages, by their paths below a folder of `sys.path`
     """
     names = (module_name(path) for path in files if path.endswith(".py"))
     rewritten = {top_of(name) for name in names if name in sys.modules and _was_rewritten(sys.modules[name])}
-    for top in sorted(rewritten):
-        yield (
-            f"the files of {top} have changed since it was imported, and tasks get the new ones, so their "
-            "results may differ from yours. Restart Python to load the package again"
+    if rewritten:
+        raise AskeeError(
+            "askee/no-source",
+            f"the files of {min(rewritten)} have changed since it was imported, so tasks would run other "
+            "code than this process. Restart Python to load the package again. Nothing was sent",
         )
 
 

@@ -29,7 +29,7 @@ from .._limits import Limits, warn_without_raising
 from .clock import reads_clock
 from .code_advice import advise_on_methods, advise_on_pitfalls
 from .fallbacks import find_fallbacks
-from .load_record import describe_rewritten_packages, may_be_edited, refuse_edited_functions
+from .load_record import may_be_edited, refuse_edited_functions, refuse_rewritten_packages
 from .local_packages import (
     COMPILED_SUFFIXES,
     has_extensions,
@@ -217,10 +217,11 @@ class Modules:
         self._copy_from_packages()
 
     def announce(self) -> None:
-        """Prints which installed packages are sent, and warns if they may give other results."""
+        """Prints which installed packages are sent, and warns or raises if they may give other results."""
+        refuse_rewritten_packages(self._packages.files)
         if summary := ". ".join(filter(None, [self._packages.summary(), *self.withheld.sentences])):
             _print_once(summary)
-        for warning in (*self._packages.warnings(), *describe_rewritten_packages(self._packages.files)):
+        for warning in self._packages.warnings():
             warn_without_raising(warning)
 
     def check_files(self, paths: Iterable[str]) -> None:

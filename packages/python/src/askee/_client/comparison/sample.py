@@ -19,7 +19,6 @@ import datetime
 import reprlib
 import threading
 from collections.abc import Mapping
-from pathlib import Path
 from typing import Literal, NamedTuple
 
 from ..._campaign import Result
@@ -27,11 +26,9 @@ from ..._errors import ResultDiffersWarning
 from ..._guest.model import Model
 from ..._guest.wire import ANSWER_FILE
 from ..._shipping.files import Files, named_paths
-from ..._shipping.load_record import describe_rewritten_packages
 from ..._shipping.shipment import Parcel
 from ..answers import printable, read_answers
 from ..helper import ask
-from ..runtime import CODE_FOLDER
 from .difference import Difference, judge
 from .fork import Fork
 from .native_run import NativeRun, find_neighbors
@@ -84,7 +81,6 @@ class Sample:
         self._files = files
         self._classes = classes
         self._has_fork = fork is not None
-        comparison.rewritten = comparison.rewritten or _describe_rewritten(files)
         self._neighbors = find_neighbors(named_paths(comparison.options.files))
         self._first_run = NativeRun(
             parcel.pickled, files, self._neighbors, comparison.seconds_left, fork=fork
@@ -214,7 +210,7 @@ class Sample:
     def _explain(self, result: Result, verdict: Verdict, difference: Difference) -> str:
         """Returns what follows the description of a difference, with a leading space. It may be empty."""
         if verdict.get("isUnsent"):
-            return f" Likely cause: {self._comparison.rewritten or _UNSENT_CAUSE}"
+            return f" Likely cause: {_UNSENT_CAUSE}"
         # The plain process exists, because only a verdict with a reseeded run can be "different".
         if result.index in self._new_processes["plain"].crashes:
             return f" Likely cause: {_CRASH_CAUSE}"
@@ -282,18 +278,6 @@ class Sample:
             if is_unreadable or isinstance(result._exception, _ENVIRONMENT_ERRORS):
                 raise NotComparable(result.error)
         return _outcome_of(result)
-
-
-def _describe_rewritten(files: Files) -> str:
-    """Describes a package among a task's files that has changed since its import here. It may be empty."""
-    prefix = f"{CODE_FOLDER}/"
-    # The researcher's own modules are given as bytes. A job with an edited one is refused.
-    installed = {
-        path.removeprefix(prefix): file
-        for path, file in files.items()
-        if path.startswith(prefix) and isinstance(file, Path)
-    }
-    return next(describe_rewritten_packages(installed), "")
 
 
 def _require_comparable(result: Result) -> None:

@@ -64,8 +64,6 @@ class Comparison:
         self.open_samples: dict[int, Callable[[], None]] = {}
         #: Why each of the other sampled items was not compared, by index.
         self.skipped: dict[int, str] = {}
-        #: A message about a sent package whose code differs from what this process has loaded, if any.
-        self.rewritten = ""
         #: A sentence, with a leading space, about the first difference that may be rounding noise.
         self.doubt = ""
         #: Whether an item was compared without a copy of the script's process.
@@ -78,8 +76,8 @@ class Comparison:
 
     @property
     def has_warnings(self) -> bool:
-        """Whether a result differs, or may be wrong for a known reason."""
-        return bool(self.rewritten or any(self.outcomes.values()))
+        """Whether a result differs."""
+        return any(self.outcomes.values())
 
     def wait_for_samples_before(self, index: int) -> None:
         """Waits for the verdicts on an executor's earlier groups. Later ones may be waiting for this one."""
@@ -131,9 +129,7 @@ class Comparison:
         """Returns the public `comparison` of a job that has `total` items."""
         compared = len(self.outcomes)
         differing = sum(self.outcomes.values())
-        if self.rewritten and not differing:
-            summary = f"The results may be wrong: {self.rewritten}."
-        elif compared:
+        if compared:
             summary = self._summarize(total, differing)
         else:
             summary = f"Not compared with your own Python: {self._why_none_compared()}."
