@@ -73,7 +73,8 @@ class Tasks:
             # Records recognize a function's task by this path.
             raise AskeeError(
                 "askee/cannot-send",
-                "a task cannot import your module main.py, because its own script has that name. Move what the function needs into a module with another name",
+                "a task cannot import your module main.py, because its own script has that name. "
+                "Move what the function needs into a module with another name",
             )
         large_values = {name: self.shipment.values[name] for name in sorted(values)}
         return {**self.files, **code, **large_values}
