@@ -144,7 +144,7 @@ class Rounds(unittest.TestCase):
                 return lambda x: function(x)
 
             same = logged(lambda x: x)
-            print("five rounds:", [compared(same) for _ in range(5)])
+            print("six rounds:", [compared(same) for _ in range(6)])
             print("a larger item:", compared(same, 9))
             print("that item again:", compared(same, 9))
             print("a smaller item:", compared(same, 3))
@@ -152,7 +152,7 @@ class Rounds(unittest.TestCase):
             print("five rounds that differ:", [compared(differing, compare="warn") for _ in range(5)])
         """
         expected = [
-            "five rounds: [1, 1, 1, 1, 0]",
+            "six rounds: [1, 1, 1, 1, 0, 0]",
             "a larger item: 1",
             "that item again: 1",
             "a smaller item: 0",

@@ -70,7 +70,7 @@ class Campaign:
 
 def encode_answer(task):
     """Returns an answer in which each call has a value, and no output, warnings or files."""
-    indexes = pickle.loads(task["stdin"])[3]
+    indexes = pickle.loads(task["stdin"])[-2]
     return codec.dumps([(codec.dumps(2 * index), "", "", [], []) for index in indexes])
 
 
