@@ -211,8 +211,8 @@ describe.skipIf(!isChromiumInstalled)('a job (needs Chromium at /usr/bin/chromiu
 
       writeInputs(folder, CORRECTED)
       await send(folder, name)
-    // In Python, a changed item that had not failed starts a new job, which reuses the results.
-    if (name === 'python') await page.evaluate(`location.hash = 'campaign/${(await findJob(name))?.id}'`)
+      // In Python, a changed item that had not failed starts a new job, which reuses the results.
+      if (name === 'python') await page.evaluate(`location.hash = 'campaign/${(await findJob(name))?.id}'`)
       const corrected = await readEverywhere(name, page, `“${name}” is 100 % done.`)
       expect(corrected).toEqual({
         counts: [3, 0, 3],

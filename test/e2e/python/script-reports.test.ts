@@ -38,8 +38,7 @@ const notices: string[] = []
 const results = new Map<string, { stdout: string; stderr: string; files: string[] }>()
 
 function emit(event: JobEvent): void {
-  if ('code' in event && /^(?:task-failed|unreturned-file)$/.test(event.code))
-    notices.push(event.message)
+  if ('code' in event && /^(?:task-failed|unreturned-file)$/.test(event.code)) notices.push(event.message)
   if (event.type !== 'result') return
   const { stdout, stderr, files } = event.read()
   const [out = '', error = ''] = [stdout, stderr].map((bytes) => Buffer.from(bytes).toString())
