@@ -1,8 +1,8 @@
 /** The 64-bit integers of the real Python runtime. */
 import { spawn } from 'node:child_process'
-import { mkdtempDisposableSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdtempDisposableSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { basename, delimiter, dirname, join } from 'node:path'
 import { findRuntime } from '@askee/jobs'
 import { toolchainCachePath } from '@askee/toolchain/cache'
 import { readPythonIntegers } from '@askee/toolchain/python-kernels'
@@ -39,11 +39,11 @@ it('WSM-13 idioms give the values of native NumPy, or unusual ones an error', as
 
 it('WSM-13 a job fails if the runtime cannot be edited', async () => {
   const context = { emit: () => {}, root: '.', usesStdio: false }
-  await findRuntime(undefined, context)
+  const { module } = await findRuntime(undefined, context)
   using cache = mkdtempDisposableSync(join(tmpdir(), 'askee-cache-'))
   symlinkSync(join(toolchainCachePath(), WHEEL_FOLDER), join(cache.path, WHEEL_FOLDER), 'junction')
-  // Even root cannot take the cache's lock where a file has its place.
-  writeFileSync(join(cache.path, 'locks'), '')
+  // Even root cannot store a folder where a broken link has its place.
+  symlinkSync('nowhere', join(cache.path, basename(dirname(module))))
   vi.stubEnv('ASKEE_CACHE', cache.path)
   onTestFinished(() => void vi.unstubAllEnvs())
   await expect(findRuntime(undefined, context)).rejects.toThrow(

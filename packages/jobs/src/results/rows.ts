@@ -49,6 +49,8 @@ export function arrangeTasks<Part extends NamedTasks>(
   const list = (part: Part) => Array.from(part.names, ([index, name]) => ({ part, index, name }))
   if (used.some(({ rows }) => rows === undefined)) {
     const tasks = used.flatMap(list).map((task) => ({ ...task, input: null, cells: [task.name] }))
+    // Python names its tasks by their positions.
+    if (tasks.every(({ name }) => /^\d+$/.test(name))) tasks.sort((a, b) => Number(a.name) - Number(b.name))
     return { parameters: ['task'], tasks }
   }
   // A new row precedes the older one whose position it has taken.

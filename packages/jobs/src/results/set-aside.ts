@@ -3,12 +3,18 @@ import { existsSync, mkdirSync, realpathSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { renameWithRetrySync, systemRandom, toHex } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
-import { type Emit, warning } from '../events.ts'
+import { type Emit, note, warning } from '../events.ts'
 import { existingResultPaths } from './outputs.ts'
 import type { RunRecord, RunRecordEntry } from './record.ts'
 
 /** Moves result files to a backup folder. */
-export function setAside(paths: readonly string[], outputDir: string, emit: Emit, reason: string): void {
+export function setAside(
+  paths: readonly string[],
+  outputDir: string,
+  emit: Emit,
+  reason: string,
+  notice: typeof warning = warning,
+): void {
   const [first] = paths
   if (first === undefined) return
   // Not `mkdtemp`, whose folders are private whatever the umask.
@@ -20,7 +26,7 @@ export function setAside(paths: readonly string[], outputDir: string, emit: Emit
   }
   const others = paths.length > 1 ? ` and ${paths.length - 1} more` : ''
   emit(
-    warning(
+    notice(
       'moved-result',
       `moved ${escapeTerminalText(first)}${others} to ${escapeTerminalText(folder)}: ${reason}`,
     ),
@@ -65,6 +71,7 @@ export function setAsideRemovedTasks(
     outputDir,
     emit,
     'this command has no such task. A command that has it again gets its result back',
+    note,
   )
   record.save(changed)
 }

@@ -26,7 +26,7 @@ const { compare: compareNames } = new Intl.Collator('en', { numeric: true })
 
 interface Part extends TaskTable {
   readonly id: CampaignId
-  /** Each task's place in the job's table, if the job has several campaigns and was sent with its rows. */
+  /** Each task's place in the job's table, if the job has several campaigns and that is known. */
   readonly places: readonly number[] | undefined
   readonly view: Omit<JobTasksView['campaigns'][number], 'throughput'>
   /** The campaign's summary as JSON, if the part may be reused until that changes. */
@@ -72,8 +72,8 @@ export function createJobTaskReader(
       const overview = await requester.overview(id)
       const { credit: _credit, accused: _accused, ...view } = toCampaignOverviewView(overview)
       const table = tabulateTasks(overview.tasks, await findErrors(overview), namesOf(id))
-      const rows = campaigns.length > 1 ? requester.taskRows(id)?.rows : undefined
-      return { ...table, id, view, version, places: rows?.map(({ position }) => position) }
+      const places = campaigns.length > 1 ? listPlaces(requester, id) : undefined
+      return { ...table, id, view, version, places }
     }
     const parts = await Array.fromAsync(campaigns, read)
     cache = new Map(parts.flatMap((part) => (part.version ? [[part.id, part]] : [])))
@@ -112,6 +112,16 @@ export function createJobTaskReader(
       matches,
     }
   }
+}
+
+/** Python sends no rows, but names its tasks by their positions. */
+function listPlaces(
+  requester: Pick<Requester, 'taskNames' | 'taskRows'>,
+  id: CampaignId,
+): number[] | undefined {
+  const places =
+    requester.taskRows(id)?.rows.map(({ position }) => position) ?? requester.taskNames(id)?.map(Number)
+  return places?.every(Number.isInteger) ? places : undefined
 }
 
 /** The tasks that were not replaced, in the order of the job's table. */
