@@ -328,10 +328,10 @@ it("WSM-12 a folder and its job have only the last sweep's results, and get the 
     files: readdirSync(at('shortened')).filter((name) => name.endsWith('.out')),
     tasks: (await jobOf('shortened'))?.tasks,
   })
-  await run('shortened', 'one,two,three')
-  expect((await run('shortened', 'one,four')).stderr).toMatch(/moved .* and 1 more to .*\.askee-replaced-/)
-  expect(await listed()).toEqual({ files: ['w=four.out', 'w=one.out'], tasks: 2 })
-  await run('shortened', 'one,two,four')
-  expect(await listed()).toEqual({ files: ['w=four.out', 'w=one.out', 'w=two.out'], tasks: 3 })
+  await run('shortened', 'one,six,seven')
+  expect((await run('shortened', 'one,zero')).stderr).toMatch(/moved .*w=s.* to .*\.askee-replaced-/)
+  expect(await listed()).toEqual({ files: ['w=one.out', 'w=zero.out'], tasks: 2 })
+  await run('shortened', 'one,six,zero')
+  expect(await listed()).toEqual({ files: ['w=one.out', 'w=six.out', 'w=zero.out'], tasks: 3 })
   expect((await jobOf('shortened'))?.campaigns).toHaveLength(2)
 })

@@ -203,6 +203,8 @@ class ScriptState(unittest.TestCase):
             print("size of the log:", os.path.getsize("log"))
             with askee.Executor(local=True) as executor:
                 executor.submit(lambda: __import__("missing"), (n for n in ()))
+            # This child lives as long as the script.
+            askee._client.helper._stop()
             try:
                 os.waitpid(-1, os.WNOHANG)
             except ChildProcessError:
