@@ -101,7 +101,7 @@ test('CLI-1 an empty path is a usage error instead of the current directory', as
 /** The names of option values that are never paths. A new name must be added either here or in `src/paths.ts`. */
 const NOT_PATHS =
   `account action address alarm arguments capabilities command computer consent continent count domain hash host:port hours id
-  index job key kind label language level list minutes mode multiaddr n name names new number order package percent policy project provider reason region
+  index job key kind label language level list minutes mode multiaddr n name names new number order package pattern percent policy project provider reason region
   search seconds serial setting shell size source=id state stolen subject task text time units use volunteer MiB KiB GB Mbit/s % h`.split(
     /\s+/,
   )

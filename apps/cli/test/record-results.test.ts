@@ -56,7 +56,7 @@ describe("the record of a program's job", () => {
     await results(folder, '--output-dir', at('out'))
     for (const name of ['one.out', 'sub/one.out', 'fails.failed/stdout'])
       expect(read('out', name)).toBe(read('unpacked/results', name))
-    expect(read('out/results.csv')).toContain('\nfails,failed,3,0.005,fails.failed/stdout,exit code 3\n')
+    expect(read('out/results.csv')).toContain('\nfails,failed,3,0.005,fails.failed/stdout,exit code 3,\n')
     expect((await results(folder, '--stdout', 'one')).stdout).toBe(read('out/one.out'))
     expect((await results(folder, '--stderr', 'two')).code).toBe(6)
     expect(JSON.parse((await results(folder, '--json')).stdout)).toMatchObject({

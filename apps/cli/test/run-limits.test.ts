@@ -75,6 +75,8 @@ describe('limits of askee run', () => {
     expect(agent.requests[1]).toEqual({
       ...agent.requests[0],
       idempotencyKey: undefined,
+      // Each run has a seed and a date of its own.
+      inputs: [{ base64: expect.any(String) }],
       taskNames: undefined,
       job: { program: 'p', format: 'program', okExit: [] },
       module: expect.any(String),
