@@ -45,7 +45,7 @@ it('CMP-14 lists the queue with the names, priorities and holds from before kill
   const { stdout, stderr } = await command('jobs')
   expect(stdout.trim().split('\n').slice(2)).toEqual([
     expect.stringMatching(/ running .* 7 +echo\.wasm +urgent\\u\{1b\}/),
-    expect.stringMatching(/ running .* 0 +echo\.wasm +tests$/),
+    expect.stringMatching(/ running .* 0 +echo\.wasm +echo\.wasm$/),
     expect.stringMatching(/ held .* -3 +echo\.wasm +later$/),
   ])
   expect(stderr).toContain(`askee jobs release ${heldBeforeRestart} --data`)
