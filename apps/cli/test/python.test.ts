@@ -10,7 +10,7 @@ import { ASKEE_BIN_PATH } from '../../../test/fixtures/askee.ts'
 import { buildOnce } from '../../../test/fixtures/build-once.ts'
 import { discoverPythonTests } from '../../../test/fixtures/python-tests.ts'
 import { encodeProgramOutput } from './mock-agent.ts'
-import { createResearcherFixture, programWithoutMemoryMaximum } from './run-command.ts'
+import { createResearcherFixture, programWithoutMemoryMaximum, withoutSeedsAndDates } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
   ...(await original<object>()),
@@ -50,8 +50,8 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     await run(['a'], ...words)
     const code = `print(next(askee.map("p.wasm", [pathlib.Path("a")], data=".", ${options})).text)`
     expect(await python(at('.'), code)).toEqual(['1'])
-    const { module: _, job: __, idempotencyKey: ___, ...fromRun } = agent.requests[0] ?? {}
-    expect({ ...agent.requests[1], taskNames: ['a'] }).toMatchObject(fromRun)
+    const { module: _, job: __, idempotencyKey: ___, ...fromRun } = withoutSeedsAndDates(agent.requests[0])
+    expect({ ...withoutSeedsAndDates(agent.requests[1]), taskNames: ['a'] }).toMatchObject(fromRun)
   })
 
   it.each(discoverPythonTests('.'))('WSM-8 %s', { timeout: 300_000 }, async (_, file) => {
@@ -60,14 +60,15 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     expect(stderr).toMatch(/Ran [1-9]\d* tests?.*\nOK\n$/s)
   })
 
-  it('CMP-9 updates a result that it has already returned if the campaign later corrects that result', async () => {
+  it('CMP-9 fails if the campaign corrects a result that it has already returned', async () => {
     const { at, agent } = await createResearcherFixture()
     const output = Buffer.from(encodeProgramOutput('right')).toString('base64')
     agent.later = [
       { type: 'accepted', index: 0, trap: null, digest: '0'.repeat(64), output, corrected: true },
     ]
-    const code = 'print([result.text for result in list(askee.map("p.wasm", ["1", "2"], data="."))])'
-    expect(await python(at('.'), code)).toEqual(["['right', '2']"])
+    const code = `try: list(askee.map("p.wasm", ["1", "2"], data="."))
+except askee.AskeeError as error: print(error.code, error)`
+    expect(await python(at('.'), code)).toEqual([expect.stringMatching(/^askee\/overturned .* item 0,/)])
   })
 
   it('CMP-2 repeats a submission whose response is lost, without a second campaign', async () => {

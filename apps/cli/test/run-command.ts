@@ -55,3 +55,10 @@ export async function createResearcherFixture(files: Readonly<Record<string, str
     )
   return { at, write, agent, call, run, results }
 }
+
+/** Blanks the two fields of each task's header that are fresh in every run. */
+export function withoutSeedsAndDates(request: object | undefined): Record<string, unknown> {
+  const { inputs } = request as { inputs: { base64: string }[] }
+  const blanked = inputs.map(({ base64 }) => Buffer.from(base64, 'base64').fill(0, 4, 12).fill(0, 48, 56))
+  return { ...request, inputs: blanked.map((input) => input.toString('hex')) }
+}

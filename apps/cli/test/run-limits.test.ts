@@ -75,7 +75,7 @@ describe('limits of askee run', () => {
     expect(agent.requests[1]).toEqual({
       ...agent.requests[0],
       idempotencyKey: undefined,
-      // Each run has a seed and a date of its own.
+      // Each run has a seed and a date of its own, and only the command knows the file's time.
       inputs: [{ base64: expect.any(String) }],
       taskNames: undefined,
       job: { program: 'p', format: 'program', okExit: [] },

@@ -128,8 +128,10 @@ class FileTimes(unittest.TestCase):
             os.utime("a.txt", (1234, 1234))
             def age(name):
                 return 0 if "SANDBOX" in os.environ else int(os.path.getmtime(name))
-            askee.map(age, ["a.txt"], files=["a.txt"], local=True).values()
-            print(*warned)
+            try:
+                askee.map(age, ["a.txt"], files=["a.txt"], local=True).values()
+            except askee.ResultDiffers as error:
+                print(error)
         """
         self.assertRegex(run(script)[0], "but 1234 in your own Python")
 

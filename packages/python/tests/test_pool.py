@@ -324,7 +324,7 @@ class Session(unittest.TestCase):
             def list_files(_):
                 return [path.as_posix() for path in pathlib.Path().rglob("*") if path.is_file()]
             warnings.simplefilter("ignore", askee.ResultDiffersWarning)
-            (result,) = unchecked(list_files, [0], files=["data", "named"], modules=["package"])
+            (result,) = unchecked(list_files, [0], files=["data", "named"], modules=["package"], absent=["*"])
             # The package's files would be in .askee.
             paths = [path for path in result.value if not path.startswith(".askee") or "key" in path]
             print("files:", sorted(paths))

@@ -103,7 +103,11 @@ class RecordedTest(unittest.TestCase):
         self.assertEqual(self.error_code(Path(self.path)), "record/absent")
 
     def test_a_job_comes_before_a_path_of_the_same_name(self) -> None:
-        found = {"campaigns": [{"id": "a" * 64}], "notes": []}
+        found = {
+            "campaigns": [{"id": "a" * 64, "names": ["a.txt"], "job": {}}],
+            "order": ["a.txt"],
+            "notes": [],
+        }
         with mock.patch.object(stored, "Agent") as agent, mock.patch.object(stored, "_read_tasks") as read:
             agent.return_value.ask.side_effect = [found, {"confidence": None}]
             read.return_value = [("a.txt", askee.Result(0, None, b"of the job"), {})]

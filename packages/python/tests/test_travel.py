@@ -21,7 +21,8 @@ class Travel(unittest.TestCase):
             a, b = askee.File("a/data.py"), askee.File("b/data.py")
             results = askee.map(read, [a, b, a], local=True, batch_size=1, compare="off")
             calls = results._calls
-            print("shared:", askee._client.batches.shared_values(calls._shipment, calls._rounds[0].batches))
+            batches = calls._rounds._queue[0].batches
+            print("shared:", askee._client.batches.shared_values(calls._shipment, batches))
             print("values:", results.values())
 
             (with_plain_path,) = askee.map(read, [pathlib.Path("a/data.py")], local=True, compare="off")
@@ -57,7 +58,7 @@ class Travel(unittest.TestCase):
                 return askee.map(describe_all, [files], local=True, compare="off")
 
             def digest_of(results):
-                return results._calls._rounds[0].batches[0].parcel.digest
+                return results._calls._rounds._queue[0].batches[0].parcel.digest
 
             first = send()
             digest = digest_of(first)
@@ -81,7 +82,7 @@ class Travel(unittest.TestCase):
         script = """
             askee._client.batches._BATCH_BYTES = 5000
             results = askee.map(str, [askee.File(f"f{n}.py") for n in range(40)], local=True, compare="off")
-            print(max(len(one.parcel.indexes & {0, 1, 2}) for one in results._calls._rounds[0].batches))
+            print(max(len(one.parcel.indexes & {0, 1, 2}) for one in results._calls._rounds._queue[0].batches))
         """
         self.assertEqual(run(script, **{f"f{n}": "x" * (6000 if n < 3 else 1) for n in range(40)}), ["1"])
 
@@ -116,9 +117,12 @@ class Travel(unittest.TestCase):
                 local=True,
                 compare="error",
             )
-            print([one.index for one in results if one.error])
+            try:
+                results.values()
+            except askee.ResultDiffers as error:
+                print(str(error).partition(":")[0])
         """
-        self.assertEqual(run(script), ["[1]"])
+        self.assertEqual(run(script), ["item 1 (5000000000)"])
 
     def test_an_argument_of_many_calls_is_searched_once_for_large_integers(self):
         script = """
