@@ -54,7 +54,7 @@ it('WSM-9 judges no request that is malformed or too large', async () => {
 
 it.for([
   [{ names: ['numpy'] }, 'versions of packages'],
-  [{ names: ['svd', 'st_mtime'] }, 'modification time'],
+  [{ names: ['svd', 'st_mtime'] }, 'eigenvectors'],
   [{ names: ['svd'], isTiny: true }, 'residual'],
 ] as const)('WSM-12 the guess at a cause follows the evidence %j', ([evidence, expected]) => {
   expect(guessPythonCause(evidence)).toContain(expected)

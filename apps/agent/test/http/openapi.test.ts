@@ -50,8 +50,9 @@ describe('the route table', () => {
   })
 
   it('DSH-2 every GET route without parameters responds according to its schema', async () => {
-    for (const { method, path, response } of routes) {
-      if (method !== 'GET' || path.includes(':') || !(response instanceof z.ZodType)) continue
+    for (const { method, path, query, response } of routes) {
+      const needsParameters = path.includes(':') || query?.safeParse({}).success === false
+      if (method !== 'GET' || needsParameters || !(response instanceof z.ZodType)) continue
       const { status, text } = await ask(method, path)
       expect([path, status]).toEqual([path, 200])
       expect([path, response.safeParse(JSON.parse(text)).error]).toEqual([path, undefined])
