@@ -253,7 +253,7 @@ export class SimulatedWorker {
       this.#send({ type: 'commit', campaign, lease, hash })
     } else if (effect.type === 'report') {
       const { lease, campaign, code } = effect
-      this.#send({ type: 'failure', campaign, lease, code })
+      if (this.#owner.fault !== 'silent') this.#send({ type: 'failure', campaign, lease, code })
     } else if (effect.type === 'forget') {
       this.#results.delete(effect.lease)
       this.#offered.delete(effect.lease)
