@@ -82,7 +82,8 @@ class Travel(unittest.TestCase):
         script = """
             askee._client.batches._BATCH_BYTES = 5000
             results = askee.map(str, [askee.File(f"f{n}.py") for n in range(40)], local=True, compare="off")
-            print(max(len(one.parcel.indexes & {0, 1, 2}) for one in results._calls._rounds._queue[0].batches))
+            batches = results._calls._rounds._queue[0].batches
+            print(max(len(one.parcel.indexes & {0, 1, 2}) for one in batches))
         """
         self.assertEqual(run(script, **{f"f{n}": "x" * (6000 if n < 3 else 1) for n in range(40)}), ["1"])
 
