@@ -7,14 +7,14 @@ export interface Wording {
   readonly files: string
   /** The option that declares a path or variable absent. */
   readonly absent: string
-  /** The clause that tells the user to send an environment variable. */
+  /** The advice on how to send an environment variable. */
   readonly sendVariable: (name: string) => string
   readonly quote: (path: string) => string
   /** The sentence that tells the user to send a path. */
   readonly addFile: (path: string) => string
-  /** The clause that tells the user to send a package whole. */
+  /** The advice on how to send a package whole. */
   readonly nameModule: (name: string) => string
-  /** The clause that tells the user to send a link's target. */
+  /** The advice on how to send a link's target. */
   readonly followLink: string
 }
 

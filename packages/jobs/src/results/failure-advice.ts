@@ -1,4 +1,4 @@
-/** What to tell the user about programs that have failed. Every entrance shows these phrases. */
+/** Advice on programs that have failed. Every entrance shows these phrases. */
 import type { CampaignOverviewView, Phrase } from '@askee/client'
 import type { Fuel } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'

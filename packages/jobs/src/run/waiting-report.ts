@@ -1,4 +1,4 @@
-/** What a client in another language tells a user who waits for a campaign. The client shows each key's notice once. */
+/** The notices that a client in another language shows while a campaign runs. The client shows each key's notice once. */
 import type { CampaignSummaryView, RunNotice, RunReportView } from '@askee/client'
 import type { Milliseconds } from '@askee/core'
 import { escapeTerminalText, formatCount, formatDuration } from '@askee/core/text'

@@ -2,7 +2,7 @@ import type { CampaignId } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { CallIndex, CallMatch, CampaignCalls } from '../api.ts'
 
-/** Only so many of the newest campaigns with a key are found, because a loop may have sent a call in thousands. */
+/** Limits a lookup to the newest campaigns with a key, because a loop may have sent a call in thousands. */
 const MAX_MATCHES_PER_KEY = 16
 
 /** The part of the journal by which a later run of a script finds the campaigns that have its calls. */

@@ -190,7 +190,7 @@ export class CaseGenerator {
       const kind = this.#pick([...'iirrdzlaa'])
       const value = (): string => {
         const text = this.#value(kind)
-        // gfortran loses its place when it looks ahead to tell a word from a name.
+        // gfortran loses its place when it looks ahead to distinguish a word from a name.
         if (kind === 'l') return this.#pick(words('T F .true. .FALSE.'))
         // gfortran skips these, where flang reports an error.
         if (/^(?:[-+?!di]|1[de]|\(,\))$/i.test(text)) return "'1'"

@@ -54,7 +54,7 @@ _MODULES_OPTION = "modules="
 class Withholding(NamedTuple):
     #: The paths of the packages' files that are not sent, because they may hold a secret.
     paths: frozenset[str]
-    #: What the researcher is told about the private files.
+    #: The researcher's notice about the private files.
     sentences: list[str]
 
 

@@ -33,7 +33,7 @@ _PROCESS_TOKEN = secrets.token_hex(8)
 _map_counts: collections.Counter[str] = collections.Counter()
 #: The agent considers only so many jobs with the same calls, so further replicates count as other work.
 _REPLICATES_PER_WORK = 8
-#: So many keys fit into one request, whose limit is `MAX_RUN_BYTES` in packages/client/src/api/runs.ts.
+#: The key limit of one request. It follows from `MAX_RUN_BYTES` in packages/client/src/api/runs.ts.
 _MAX_KEYS = 2_000_000
 
 
@@ -55,7 +55,7 @@ class Group:
     reads_clock: bool = False
     #: The key of each item, by position. Unlike its digest, it distinguishes the item from equal ones.
     keys: dict[int, str] = field(default_factory=dict, init=False)
-    #: From the group's last join. It tells the agent which submissions of other runs the group knows.
+    #: From the group's last join. It identifies the submissions of other runs that the group has seen.
     seen: int = field(default=0, init=False)
 
     def __post_init__(self) -> None:
