@@ -1,7 +1,7 @@
 /** The researcher's data, the ways in which a program reads it, and which of it a task then lacks. */
 import { posix } from 'node:path'
 import type { Random } from '@askee/core'
-import { oneIn, pick } from './draw.ts'
+import { oneIn, pick, pickSome } from './draw.ts'
 
 /** Where code is defined: in the script, in a module beside it, or in an installed package. */
 export type Home = 'script' | 'helpers' | 'labkit'
@@ -118,6 +118,21 @@ export function drawFileAccess(random: Random, home: Home): FileAccess {
       if (base !== 'relative' && !hasFile(target)) return entries
       return entries.filter((path) => path !== '.' && !hasEntry(path))
     },
+  }
+}
+
+/** Compares the times of two files, which an edit of one can reverse. */
+export function drawTimeOrder(random: Random): FileAccess {
+  const paths = pickSome(
+    random,
+    PERMANENT_FILES.filter((path) => isWithin(path, '.')),
+    2,
+  )
+  return {
+    statements: [`found = sorted(${JSON.stringify(paths)}, key=os.path.getmtime)`],
+    needs: paths,
+    intruding: () => [],
+    lacking: ({ sent }) => paths.filter((file) => !sent.some((path) => isWithin(file, path))),
   }
 }
 

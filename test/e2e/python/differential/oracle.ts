@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { isWithin } from './files.ts'
 import type { Part } from './parts.ts'
 import { pairWithStates, type Run, type Scenario } from './scenario.ts'
+import { VARIABLE } from './surroundings.ts'
 
 /** How one call ended. */
 export interface Outcome {
@@ -100,6 +101,24 @@ export function judgeJobs(
   })
 }
 
+/** Checks that an unseeded number repeats only where a new process continues an item of an earlier one. */
+export function judgeUnseeded({ parts, runs }: Scenario, observations: readonly Observation[]): Violation[] {
+  const draws = runs.flatMap(({ items, options }, at) => {
+    const process = runs.findLastIndex(({ isNewProcess }, first) => first <= at && isNewProcess)
+    return (observations[at] as Observation).delivered.flatMap((outcome, position) =>
+      (outcome.parts ?? [])
+        .filter((value, index) => parts[index]?.kind === 'unseeded' && value !== 'None')
+        .map((value) => ({ value, run: at, process, item: items[position], isResumed: options.isResumed })),
+    )
+  })
+  return draws.flatMap((draw, at) => {
+    const isContinued = (earlier: typeof draw) =>
+      draw.isResumed && earlier.process < draw.process && earlier.item === draw.item
+    const twin = draws.slice(0, at).find((earlier) => earlier.value === draw.value && !isContinued(earlier))
+    return twin ? [{ rule: 'an unseeded number repeats', detail: JSON.stringify([twin, draw]) }] : []
+  })
+}
+
 function judgeItem(scenario: Scenario, run: Run, seen: Observation, position: number): Violation[] {
   const item = run.items[position] as number
   const delivered = seen.delivered[position] as Outcome
@@ -143,6 +162,7 @@ function listDifferences(
   return parts.filter((part, at) => {
     const value = delivered.parts?.[at]
     if (part.kind === 'clock' && isPresent(Number(value))) return false
+    if (part.kind === 'unseeded' && value !== 'None') return value === native.parts?.[at]
     const hasOtherFiles = delivered.files !== undefined && !isDeepStrictEqual(delivered.files, native.files)
     const [ours, theirs] = [value, native.parts?.[at]].map((text = '') => comparable(part, text))
     return ours !== theirs || (part.kind === 'created file' && hasOtherFiles)
@@ -187,6 +207,9 @@ function listItemCauses({ form, parts }: Scenario, run: Run, item: number): Caus
     ...(part.lacking?.(run) ?? []).map(explain(LACKING_PATH)),
     ...(part.intruding?.(run, form === 'script') ?? []).map(explain(INTRUDING_PATH)),
   ])
+  const lacksVariable = run.variable !== undefined && !(form === 'script' && run.isVariableSent)
+  if (lacksVariable && called.some(({ kind }) => kind === 'variable'))
+    causes.push({ description: VARIABLE, isNamedBy: (message) => message.includes(VARIABLE) })
   for (const { home, returnsObject, isEnum, className = '' } of called) {
     // Nor can a member of a library's enum come back from a function.
     if (form !== 'script' && home === 'labkit' && returnsObject && isEnum)

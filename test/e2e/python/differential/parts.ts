@@ -1,10 +1,11 @@
 /** The pieces of a generated program. Each is a Python function `partN(item, given)`, which gives one element of the result. */
 import type { Random } from '@askee/core'
 import { oneIn, pick } from './draw.ts'
-import { drawFileAccess, type FileAccess, type Home } from './files.ts'
+import { drawFileAccess, drawTimeOrder, type FileAccess, type Home } from './files.ts'
+import { SEEDED_DRAWS, UNSEEDED_DRAWS, VARIABLE_READS, ZONE_READS } from './surroundings.ts'
 
 interface Behavior extends Partial<Omit<FileAccess, 'statements'>> {
-  readonly kind: 'arithmetic' | 'class' | 'clock' | 'created file' | 'file'
+  readonly kind: 'arithmetic' | 'class' | 'clock' | 'created file' | 'file' | 'unseeded' | 'variable' | 'zone'
   /** Returns the part's definitions. Each edit raises the version. */
   source(version: number): string
   /** The Python expression that the script stores in a global variable, and passes as `given`. */
@@ -43,6 +44,8 @@ export function drawPart(random: Random, index: number): Part {
     drawArithmetic,
     drawClock,
     drawCreatedFile,
+    drawRandomNumbers,
+    drawEnvironment,
   ])
   return { name: `part${index}`, home, isConditional: oneIn(random, 3), ...draw(random, { index, home }) }
 }
@@ -57,7 +60,7 @@ function define(index: number, ...statements: readonly string[]): string {
 }
 
 function drawFilePart(random: Random, { index, home }: Identity): Behavior {
-  const { statements, ...access } = drawFileAccess(random, home)
+  const { statements, ...access } = oneIn(random, 6) ? drawTimeOrder(random) : drawFileAccess(random, home)
   return {
     kind: 'file',
     ...access,
@@ -89,7 +92,22 @@ function drawClock(random: Random, { index }: Identity): Behavior {
     const isTimed = 'time.perf_counter() <= time.perf_counter()'
     return { kind: 'arithmetic', source: (version) => define(index, `return ${isTimed}, ${version}`) }
   }
-  return { kind: 'clock', source: (version) => define(index, `unused = ${version}`, `return ${now}`) }
+  return evaluate('clock', index, now)
+}
+
+function drawRandomNumbers(random: Random, { index }: Identity): Behavior {
+  if (oneIn(random, 3)) return evaluate('arithmetic', index, pick(random, SEEDED_DRAWS))
+  return evaluate('unseeded', index, pick(random, UNSEEDED_DRAWS))
+}
+
+/** A library's search for its settings is no failure, so only the user's own code reads the variable. */
+function drawEnvironment(random: Random, { index, home }: Identity): Behavior {
+  if (home === 'labkit' || oneIn(random, 2)) return evaluate('zone', index, pick(random, ZONE_READS))
+  return evaluate('variable', index, pick(random, VARIABLE_READS))
+}
+
+function evaluate(kind: Behavior['kind'], index: number, expression: string): Behavior {
+  return { kind, source: (version) => define(index, `unused = ${version}`, `return ${expression}`) }
 }
 
 function drawCreatedFile(random: Random, { index }: Identity): Behavior {

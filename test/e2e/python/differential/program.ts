@@ -6,7 +6,7 @@ import { type PartState, pairWithStates, type Run, type Scenario } from './scena
 /** The content of files, by their paths from the project's folder. Null deletes a file. */
 export type Changes = Record<string, string | null>
 
-const IMPORTS = `import datetime, glob, os, time
+const IMPORTS = `import datetime, glob, os, random, time, uuid
 from dataclasses import dataclass
 from enum import Enum
 from pathlib import Path

@@ -12,7 +12,14 @@ import {
 } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import { type FinishedCommand, waitForCommandExit } from '../../../fixtures/askee.ts'
-import { judgeJobs, judgeRun, type Observation, type Outcome, type Violation } from './oracle.ts'
+import {
+  judgeJobs,
+  judgeRun,
+  judgeUnseeded,
+  type Observation,
+  type Outcome,
+  type Violation,
+} from './oracle.ts'
 import {
   listChanges,
   listSent,
@@ -22,6 +29,7 @@ import {
   SITE_PACKAGES,
 } from './program.ts'
 import type { Run, Scenario } from './scenario.ts'
+import { VARIABLE } from './surroundings.ts'
 
 export interface Installation {
   readonly python: string
@@ -38,6 +46,7 @@ export class Researcher {
   readonly #installation: Installation
   readonly #root: string
   #project: string
+  #environment: NodeJS.ProcessEnv = {}
   /** Each script and command so far, with what the user saw. */
   readonly transcript: string[] = []
 
@@ -66,15 +75,23 @@ export class Researcher {
         detail: `run ${at}: ${detail}`,
       })),
     )
-    return [...violations, ...judgeJobs(scenario, observations, await this.#readJobs(observations))]
+    return [
+      ...violations,
+      ...judgeUnseeded(scenario, observations),
+      ...judgeJobs(scenario, observations, await this.#readJobs(observations)),
+    ]
   }
 
   #edit(run: Run, previous: Run | undefined): void {
     const project = join(this.#root, run.projectName)
     renameSync(this.#project, project)
     this.#project = project
+    this.#environment = { TZ: run.zone, [VARIABLE]: run.variable }
     const changes = listChanges(this.#scenario, run, previous)
-    this.transcript.push(`# ${run.edits.join(', ') || 'create the project'}`)
+    this.transcript.push(
+      `# ${run.edits.join(', ') || 'create the project'}`,
+      JSON.stringify(this.#environment),
+    )
     for (const [path, content] of Object.entries(changes)) this.#write(path, content)
   }
 
@@ -107,6 +124,7 @@ export class Researcher {
         value === undefined ? [] : [`--${key}`, String(value)],
       ),
       ...(isCompared ? [] : ['--no-compare']),
+      ...(run.isVariableSent && run.variable !== undefined ? ['--env', `${VARIABLE}=${run.variable}`] : []),
       ...(sent.length > 0 ? ['--files', ...sent] : []),
       ...['--', '{n}'],
     ]
@@ -151,7 +169,10 @@ export class Researcher {
   #start(program: string, args: readonly string[]): Promise<FinishedCommand> {
     const { env, command, pythonPackage } = this.#installation
     const path = [pythonPackage, import.meta.dirname, join(this.#project, SITE_PACKAGES)].join(delimiter)
-    const options = { cwd: this.#project, env: { ...env, ASKEE_COMMAND: command, PYTHONPATH: path } }
+    const options = {
+      cwd: this.#project,
+      env: { ...env, ...this.#environment, ASKEE_COMMAND: command, PYTHONPATH: path },
+    }
     return waitForCommandExit(spawn(program, args, options))
   }
 }

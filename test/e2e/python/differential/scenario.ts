@@ -4,6 +4,7 @@ import { seededRandom } from '@askee/core/testing'
 import { oneIn, pick, pickSome } from './draw.ts'
 import { FILES, type Folder, OPTIONAL_FILES, PERMANENT_FILES, SUBFOLDERS } from './files.ts'
 import { drawPart, type Part } from './parts.ts'
+import { drawSurroundings, type Surroundings } from './surroundings.ts'
 
 /** How the program is sent: as a function with `askee.map` or an executor, or as a script with `askee run`. */
 export type Form = 'map' | 'executor' | 'script'
@@ -17,7 +18,7 @@ export interface PartState {
 }
 
 /** Everything that decides one run. */
-export interface Run extends Folder {
+export interface Run extends Folder, Surroundings {
   /** What the user has changed since the last run. */
   readonly edits: readonly string[]
   /** Whether Python starts again. Otherwise the run follows in the same process, like a notebook's next cell. */
@@ -95,6 +96,7 @@ const EDITS: Readonly<Record<string, Edit>> = {
       ]),
     },
   }),
+  'change the environment': (random, run) => (run.isNewProcess ? drawSurroundings(random) : undefined),
   'rename the project': (_, run) =>
     run.isNewProcess ? { projectName: `${run.projectName}-new` } : undefined,
 }
@@ -120,6 +122,7 @@ function drawFirstRun(random: Random, parts: readonly Part[]): Run {
   const paths = [...PERMANENT_FILES, ...OPTIONAL_FILES.filter(() => oneIn(random, 2))]
   const needed = oneIn(random, 2) ? listNeeds(parts) : []
   return {
+    ...drawSurroundings(random),
     edits: [],
     isNewProcess: true,
     projectName: 'project',
@@ -137,7 +140,7 @@ function drawNextRun(random: Random, previous: Run, parts: readonly Part[], isNe
   const editCount = 1 + random.below(2)
   while (run.edits.length < editCount) {
     // Only within a process can the loaded code differ from its text. Only a new process continues a job.
-    const favored = EDIT_NAMES.filter((name) => (isNewProcess ? /item/ : /^edit/).test(name))
+    const favored = EDIT_NAMES.filter((name) => (isNewProcess ? /item|environment/ : /^edit/).test(name))
     const name = pick(random, oneIn(random, 2) ? favored : EDIT_NAMES)
     const change = EDITS[name]?.(random, run, parts)
     if (change) run = { ...run, ...change, edits: [...run.edits, name] }
