@@ -1,5 +1,6 @@
 /** Fortran 77: the user's f2c translates it to C, and the program is linked with f2c's library. */
 import { spawnSync } from 'node:child_process'
+import { hash } from 'node:crypto'
 import { cp, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { AskeeError } from '@askee/core'
@@ -8,6 +9,7 @@ import { type PinnedSource, unpackSource } from './download.ts'
 import { F2C_REMEDY } from './fortran/tools.ts'
 import { filesIn, REVISION, RUNTIME, resolveCompilerFlags } from './libraries.ts'
 import { reportProgress, type ToolchainOutput } from './output.ts'
+import { applyPatches, readPatches } from './patches.ts'
 import { buildLibrary, type ZigInstallation } from './zig.ts'
 
 /** The authors' sources of libf2c, as Debian and Ubuntu distribute them. */
@@ -121,11 +123,14 @@ export async function findBlockData(program: Buffer, inputs: readonly string[]):
 
 /** Returns the folder with `libf2c.a` and `include/f2c.h`. */
 export function buildLibf2c(zig: ZigInstallation, report: ToolchainOutput): Promise<string> {
-  return ensureCachedFolder(`libf2c-2-${REVISION}`, async (folder) => {
+  const patches = readPatches('f2c')
+  const digest = hash('sha256', JSON.stringify(patches)).slice(0, 12)
+  return ensureCachedFolder(`libf2c-${REVISION}-${digest}`, async (folder) => {
     reportProgress(report, 'Building the Fortran library. This happens only once, and takes up to a minute.')
     if (process.env.ASKEE_LIBF2C) await cp(process.env.ASKEE_LIBF2C, folder, { recursive: true })
     else await unpackSource(LIBF2C, folder)
     await cp(join(RUNTIME, 'fortran'), folder, { recursive: true })
+    for (const [name, text] of await applyPatches(patches, folder)) await writeFile(join(folder, name), text)
     await mkdir(join(folder, 'include'))
     for (const name of ['f2c.h', 'signal1.h', 'sysdep1.h']) {
       const template = await readFile(join(folder, `${name}0`), 'utf8')

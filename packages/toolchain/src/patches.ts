@@ -16,7 +16,7 @@ export interface Patch {
 }
 
 /** Returns the patches for one upstream project, in the order in which they apply. */
-export function readPatches(project: 'libc' | 'flang'): Patch[] {
+export function readPatches(project: 'libc' | 'flang' | 'f2c'): Patch[] {
   const folder = join(PATCHES, project)
   return readdirSync(folder)
     .filter((name) => name.endsWith('.patch'))
