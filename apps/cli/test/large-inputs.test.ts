@@ -34,7 +34,9 @@ function digestWith(
   input: Omit<ProgramInput, 'seed'>,
 ): string {
   const { seed = '', date } = entry?.conditions ?? {}
-  return digestOf(encodeProgramInput({ ...input, seed: Buffer.from(seed, 'hex'), date }))
+  return digestOf(
+    encodeProgramInput({ ...input, env: { HOME: '/home' }, seed: Buffer.from(seed, 'hex'), date }),
+  )
 }
 
 const NO_AUDITS = {

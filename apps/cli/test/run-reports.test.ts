@@ -247,12 +247,12 @@ it.runIf(program && process.platform !== 'win32')(
 )
 
 it.runIf(program && process.platform !== 'win32')(
-  'WSM-12 a compiled program does not lack what it goes on to create, even if it traps',
+  'WSM-12 a compiled program does not lack a file that it overwrites or a folder that it creates, even if it traps',
   async () => {
     const { run, write } = await createStudy({ 'study/log': '1', 'study/plots/a': '2' }, () => [])
     write('study/p.wasm', program as Uint8Array)
     // The unknown word makes the program trap, which like a lack of fuel returns no files.
-    const words = 'exists log put log exists plots mkdir plots trap{n}'.split(' ')
+    const words = 'put log exists plots mkdir plots trap{n}'.split(' ')
     expect((await run({ all: true }, 'p.wasm', words)).text).not.toContain('looked for')
   },
 )

@@ -162,12 +162,6 @@ WEAK void vsyslog(int priority, const char *format, va_list arguments) {}
 WEAK int setlogmask(int mask) { return 0xff; }
 WEAK void closelog(void) {}
 
-// The time zone is UTC.
-WEAK char *tzname[2] = {"UTC", "UTC"};
-WEAK long timezone;
-WEAK int daylight;
-WEAK void tzset(void) {}
-
 // Only raise() delivers signals, so masks have no effect.
 WEAK int sigemptyset(sigset_t *set) { return 0; }
 WEAK int sigfillset(sigset_t *set) { return 0; }

@@ -15,7 +15,7 @@ import { runSetupCommand, type ZigInstallation } from './zig.ts'
 const LINKER_FLAGS = [
   // 8 MiB of stack as on Linux, below the data so that an overflow traps.
   ...['--stack-first', '-z', 'stack-size=8388608', '--strip-debug', '--error-limit=0'],
-  ...['fcntl', 'chmod', 'fchmod', 'sin', 'cos', 'tan', 'sinf', 'cosf', 'tanf'].map(
+  ...['fcntl', 'chmod', 'fchmod', 'getenv', 'unsetenv', 'sin', 'cos', 'tan', 'sinf', 'cosf', 'tanf'].map(
     (name) => `--wrap=${name}`,
   ),
 ]

@@ -16,7 +16,7 @@ import { DOT, SLASH } from './resolve'
 
 /** The descriptor of the root, which is the only preopened directory. */
 export const ROOT_DESCRIPTOR: i32 = 3
-const FLAG_APPEND: u32 = 1
+export const FLAG_APPEND: u32 = 1
 const SEEK_SET: i32 = 0
 const SEEK_CURRENT: i32 = 1
 const SEEK_END: i32 = 2
@@ -88,8 +88,10 @@ export function fd_seek(fd: i32, distance: i64, whence: i32, result: u32): i32 {
   if (error != OK) return error
   let position = distance
   if (whence == SEEK_CURRENT) position += getField64(getOpenFile(fd), FILE_POSITION)
-  else if (whence == SEEK_END) position += inodeSize(getInode(fd))
-  else if (whence != SEEK_SET) return INVAL
+  else if (whence == SEEK_END) {
+    reportRead(getInode(fd))
+    position += inodeSize(getInode(fd))
+  } else if (whence != SEEK_SET) return INVAL
   if (position < 0) return INVAL
   setField64(getOpenFile(fd), FILE_POSITION, position)
   store<u64>(result, position)

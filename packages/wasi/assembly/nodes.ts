@@ -35,9 +35,11 @@ export const INODE_START: u32 = TYPE + 32
 const ACCESSED: u32 = TYPE + 40
 const MODIFIED: u32 = TYPE + 48
 const CHANGED: u32 = TYPE + 56
-const INODE_BYTES: u32 = TYPE + 64
+/** Offset of the field with the record of a file's path in report.ts, or 0. */
+export const TOUCHED_RECORD: u32 = TYPE + 64
+const INODE_BYTES: u32 = TYPE + 68
 
-let lastNumber: u64 = 0
+export let lastInodeNumber: u64 = 0
 
 /** Creates an inode with a reference count of zero. Returns 0 if memory is exhausted. */
 export function createInode(type: u32, source: u32, start: u64 = 0, size: u64 = 0): u32 {
@@ -46,7 +48,7 @@ export function createInode(type: u32, source: u32, start: u64 = 0, size: u64 = 
   memory.fill(heapBase + inode, 0, INODE_BYTES)
   setField(inode, TYPE, type)
   setField(inode, INODE_SOURCE, source)
-  setField64(inode, NUMBER, ++lastNumber)
+  setField64(inode, NUMBER, ++lastInodeNumber)
   setField64(inode, INODE_START, start)
   setField64(inode, INODE_SIZE, size)
   setAllTimes(inode, source == IN_MEMORY ? currentDate() : START_TIME)

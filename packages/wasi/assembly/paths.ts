@@ -24,9 +24,9 @@ const FOLLOW_SYMLINK: i32 = 1
 const DUPLICATE: i32 = 1 << 30
 
 export const O_CREATE: i32 = 1
-const O_DIRECTORY: i32 = 2
-const O_EXCLUSIVE: i32 = 4
-const O_TRUNCATE: i32 = 8
+export const O_DIRECTORY: i32 = 2
+export const O_EXCLUSIVE: i32 = 4
+export const O_TRUNCATE: i32 = 8
 const MAX_PATH_BYTES: u32 = 4096
 
 function follows(lookup: i32): bool {

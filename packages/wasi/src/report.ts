@@ -23,7 +23,7 @@ export interface TaskReport {
   readonly moved?: string[] | undefined
   /** Files that it left in /tmp, which are not returned. */
   readonly left?: string[] | undefined
-  /** The environment variables that a script's own code looked for in vain. */
+  /** The environment variables that a compiled program or a script's own code looked for in vain. */
   readonly variables?: string[] | undefined
 }
 
@@ -46,9 +46,14 @@ export function extractReport<File extends { readonly path: string }>(
     if (finding === undefined) files.push(file)
     else if (clock === 'stdin') report.readEmptyInput = true
     else if (clock !== undefined) report.readDate = clock === 'date' ? 'yes' : (report.readDate ?? 'possibly')
-    // A compiled program may test for a path before it creates it.
+    // A compiled program may test for a folder before it creates it.
     else if (kind === 'made') found.missed.delete(hex)
     else found[kind as keyof typeof found].add(hex)
+  }
+  // Many outputs that were opened to append must not displace a missing input.
+  if (found.missed.size > MAX_REPORTED_PATHS) {
+    const created = new Set(files.map(({ path }) => Buffer.from(`/${path}`).toString('hex')))
+    found.missed = found.missed.difference(created).union(found.missed)
   }
   for (const [field, paths] of Object.entries(found)) {
     if (paths.size === 0) continue

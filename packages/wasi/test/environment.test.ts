@@ -188,7 +188,10 @@ describe.skipIf(program === undefined)('an observed program', () => {
   it.for([
     ['cat ref/a put b timer', undefined],
     ['cat größe/b exists ref/c cat größe/b', { missed: ['/größe/b', '/ref/c'] }],
-    ['exists b put b exists c put d rename d c', {}],
+    ['exists b put b cat c put d rename d c', { missed: ['/b', '/c'] }],
+    ['exists b/ mkdir b put d lstat c rename d c', {}],
+    ['lstat c put d rename d c', { missed: ['/c'] }],
+    ['remove ref/a cat ref/a remove b cat b put c rename c d cat c', undefined],
     ['ls ref ls .', { listed: ['/ref/', '/'] }],
     ['date date', { readDate: 'yes' }],
   ] as const)('WSM-12 reports the findings of "%s", and changes no output', async ([command, expected]) => {

@@ -187,6 +187,8 @@ const runSubmissionSchema = z.strictObject({
   modified: modified.optional(),
   /** When the first task starts. Each further one starts a second later. Default: now. */
   date: date.optional(),
+  /** A compiled program's time zone, as a value of the variable `TZ`. Default: the agent's. */
+  zone: z.string().max(1024).optional(),
   tasks: z
     .array(
       z.strictObject({

@@ -4,6 +4,7 @@
  */
 import { systemClock, systemRandom, toHex } from '@askee/core'
 import type { RunRecordEntry } from '../results/record.ts'
+import { findTimeZone } from './time-zone.ts'
 
 export type TaskConditions = Omit<NonNullable<RunRecordEntry['conditions']>, 'work'>
 
@@ -18,11 +19,6 @@ export function spreadDates(now: number, count: number): (index: number) => numb
   const first = Math.max(midnight(0), Math.min(now, midnight(1) - count * SECOND_MS))
   const interval = Math.min(SECOND_MS, (midnight(1) - first) / count)
   return (index) => Math.floor(first + index * interval)
-}
-
-/** Returns this computer's time zone, as a value of the variable `TZ`. */
-export function findTimeZone(): string {
-  return process.env.TZ || new Intl.DateTimeFormat().resolvedOptions().timeZone
 }
 
 /** Gives the tasks of one command their conditions. */

@@ -21,6 +21,7 @@ import { FUNCTION_SCRIPT } from '../python/launcher.ts'
 import type { JobDefinition, ParameterValue } from './combinations.ts'
 import type { TaskConditions } from './conditions.ts'
 import { createOrderIdentifier } from './file-order.ts'
+import type { EnvironmentCompleter } from './program-environment.ts'
 
 /** Matches a relative path that stays inside its folder, unlike a URL, a fraction such as 1/2, or most scripts. */
 const INNER_PATH = /^(?!\.\.?\/|[\d./]+$)[^\0\\/:*?"<>|]+(?:\/(?!\.\.?(?:\/|$))[^\0\\/:*?"<>|]+)*\/?$/
@@ -42,8 +43,7 @@ export interface TaskCommandBuilderInit {
   readonly common: CommonFiles
   readonly context: JobContext
   readonly readsFileTimes?: boolean
-  /** Whether the program gets the time zone in the variable `TZ`. */
-  readonly takesZone?: boolean
+  readonly completeEnvironment: EnvironmentCompleter
 }
 
 export interface TaskCommand {
@@ -300,7 +300,7 @@ export class TaskCommandBuilder {
     // A function's calls bring their own conditions, and move the clock forward to their date.
     if (this.#init.program.script === FUNCTION_SCRIPT) return { ...input, date: TIMER_START }
     const { seed, date, zone } = conditions
-    const env = { ...(this.#init.takesZone && zone !== 'UTC' && { TZ: zone }), ...input.env }
+    const env = this.#init.completeEnvironment(zone, input.env)
     return { ...input, env, date, seed: Buffer.from(seed, 'hex') }
   }
 

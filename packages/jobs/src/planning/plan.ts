@@ -24,6 +24,7 @@ import { isPlainResultsTable } from '../results/table.ts'
 import { listMovedFiles } from '../results/unsent-paths.ts'
 import { generateJobs, isParameterUsedAsInput, type JobDefinition } from './combinations.ts'
 import { TaskCommandBuilder } from './invocation.ts'
+import { completeScriptEnvironment, createProgramCompleter } from './program-environment.ts'
 
 /** The WebAssembly module of a job, and how it is used. */
 interface Source {
@@ -119,7 +120,9 @@ export async function planJob(
     readsFileTimes: Buffer.from(module.buffer, module.byteOffset, module.byteLength).includes(
       '_filestat_get',
     ),
-    takesZone: hasStandIns(started.library),
+    completeEnvironment: hasStandIns(started.library)
+      ? completeScriptEnvironment
+      : createProgramCompleter(module),
   })
   invocation.reportMissingFiles(jobs[0] as JobDefinition)
   const isPlain =

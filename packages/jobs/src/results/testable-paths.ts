@@ -14,16 +14,18 @@ const NETWORK_TYPE = /^(?:9p|afs|autofs|beegfs|ceph|cifs|fuse\.|gpfs|lustre|nfs|
 /**
  * Returns a test of whether an absolute path is outside the system, settings and networks.
  * @param root the working directory, which is examined even if it lies in such a place
+ * @param includesSettings whether the hidden entries of the home folder are examined too, except for its cache
  */
-export function createPathGuard(root: string): (path: string) => boolean {
+export function createPathGuard(root: string, includesSettings = false): (path: string) => boolean {
   const home = homedir()
+  const hidden = `${home}${sep}${includesSettings ? '.cache' : '.'}`
   const avoided = [...FOREIGN_FOLDERS, ...listNetworkMounts()]
     .filter((folder) => !isWithin(root, folder))
     .map((folder) => `${folder.toLowerCase()}/`)
   return (path) => {
     // On Windows, a path's root names a drive, a share or a device.
     if (![root, home].some((own) => parse(own).root === parse(path).root)) return false
-    if (path.startsWith(`${home}${sep}.`) && !isWithin(path, root)) return false
+    if (path.startsWith(hidden) && !isWithin(path, root)) return false
     return !avoided.some((folder) => `${path.toLowerCase()}/`.startsWith(folder))
   }
 }

@@ -100,7 +100,8 @@ export class UnsentPaths {
     this.#isAbsent = createAbsenceTest(this.#root, absent)
     this.#common = common
     this.#code = code
-    this.#mayTest = createPathGuard(this.#root)
+    // A compiled program's settings are its own, while Python's libraries search for theirs.
+    this.#mayTest = createPathGuard(this.#root, code.type === 'program')
     const sent = code.type === 'function' ? code.sent : []
     this.#codePaths = new Set(sent.flatMap((path) => withFolders(`${CODE_FOLDER}/${path}`)))
     this.#scriptFolder =

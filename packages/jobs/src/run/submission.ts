@@ -34,6 +34,8 @@ import type { CampaignOptions } from '../options.ts'
 import { parseRunOptions } from '../parse-options.ts'
 import { option, phrase, withFlags } from '../phrase.ts'
 import { spreadDates } from '../planning/conditions.ts'
+import { createProgramCompleter } from '../planning/program-environment.ts'
+import { findTimeZone } from '../planning/time-zone.ts'
 
 /** How many inputs are encoded before the agent's other work gets a turn. */
 const INPUTS_PER_TURN = 500
@@ -183,6 +185,10 @@ async function encodeInputs(
   // A repeated submission has the same key, and must have the same inputs.
   const entropy = run.idempotencyKey ?? systemRandom.bytes(32)
   const dateOf = spreadDates(run.date ?? systemClock.now(), run.tasks.length)
+  const env =
+    typeof run.program === 'string'
+      ? createProgramCompleter(await readBlock(run.program))(run.zone ?? findTimeZone(), run.env)
+      : (run.env ?? {})
   const encode = async (task: Task, index: number): Promise<Uint8Array[]> => {
     const [args, stdin, own] = [
       task.args ?? run.args,
@@ -200,7 +206,7 @@ async function encodeInputs(
       task.seed === undefined
         ? createHash('sha256').update(entropy).update(`/${index}`).digest()
         : Buffer.from(task.seed, 'hex')
-    return encodeProgramInputParts({ args, env: run.env ?? {}, stdin, files, seed, date: dateOf(index) })
+    return encodeProgramInputParts({ args, env, stdin, files, seed, date: dateOf(index) })
   }
   const inputs: CampaignInput[] = []
   let totalBytes = 0

@@ -355,7 +355,7 @@ def decode_task(output: bytes, is_program: bool, trap: str | None) -> Result:
         return Result(0, None, error=str(malformed))
     error = _exit_text(ending) if trap is None else escape_controls(trap)
     result = Result(0, None, ending.stdout, ending.stderr, ending.files, error, _exit_code=ending.exit_code)
-    return replace(result, _missed_paths=tuple(ending.missed_paths), _listed_folders=tuple(ending.listed_folders))
+    return replace(result, _missed_paths=tuple(ending.missed_paths), _listed_folders=tuple(ending.listed_folders), _missed_variables=tuple(ending.missed_variables),)
 
 
 def _exit_text(ending: ProgramOutput) -> str | None:

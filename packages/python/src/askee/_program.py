@@ -9,7 +9,7 @@ from ._errors import AskeeError
 _EXIT, _STDOUT, _STDERR, _FILE = range(4)
 #: The names of its empty files are a task's findings, as in packages/wasi/src/report.ts.
 _REPORT_FOLDER = ".askee-report/"
-_FINDING = re.compile(r"\.askee-report/(missed|made|listed)-((?:[0-9a-f]{2}){1,500})")
+_FINDING = re.compile(r"\.askee-report/(missed|made|listed|variables)-((?:[0-9a-f]{2}){1,500})")
 
 
 @dataclass
@@ -22,11 +22,12 @@ class ProgramOutput:
     #: The paths that the task looked for in vain, and the folders that it listed, as ordered sets. They are untrusted.
     missed_paths: dict[str, None] = field(default_factory=dict)
     listed_folders: dict[str, None] = field(default_factory=dict)
+    missed_variables: dict[str, None] = field(default_factory=dict)
 
     def add_finding(self, kind: str, path: str) -> None:
-        paths = self.listed_folders if kind == "listed" else self.missed_paths
+        paths = {"listed": self.listed_folders, "variables": self.missed_variables}.get(kind, self.missed_paths)
         if kind == "made":
-            # A compiled program may test for a path before it creates it.
+            # A compiled program may test for a folder before it creates it.
             paths.pop(path, None)
         else:
             paths[path] = None

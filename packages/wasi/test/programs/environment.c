@@ -98,6 +98,7 @@ int main(int argc, char **argv) {
     else if (!strcmp(*word, "ls")) list(*++word, 1);
     else if (!strcmp(*word, "count")) printf("%d\n", list(*++word, 0));
     else if (!strcmp(*word, "exists")) printf("%d\n", access(*++word, F_OK) == 0);
+    else if (!strcmp(*word, "lstat")) lstat(*++word, &(struct stat){0});
     else if (!strcmp(*word, "date")) printf("%lld\n", (long long)time(NULL));
     else if (!strcmp(*word, "modified")) {
       struct stat about;

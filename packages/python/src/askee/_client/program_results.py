@@ -132,7 +132,9 @@ class ProgramResults(Campaign):
         files = {path: submitter.content(content) for path, content in self._common.items()}
         tasks = [self._describe_task(submitter, self._inputs[position]) for position in positions]
         program = submitter.upload(self._module)
-        times = {"date": self._date, "modified": self._common_times}
+        times: dict[str, object] = {"date": self._date, "modified": self._common_times}
+        if zone := os.environ.get("TZ"):
+            times["zone"] = zone
         return {"program": program, "args": [self._name, *self._words], "files": files, **times}, tasks
 
     def _describe_task(self, submitter: Submitter, given: Input) -> dict[str, object]:
@@ -167,7 +169,7 @@ class ProgramResults(Campaign):
 
     def _check(self, results: list[Result]) -> list[Result]:
         """Rejects the results whose tasks lacked a path that this computer has."""
-        self._has_reported_paths |= any(one._missed_paths for one in results)
+        self._has_reported_paths |= any(one._missed_paths or one._missed_variables for one in results)
         checked = [self._unsent_paths.check(one, self._file_name(one.input)) for one in results]
         store_rejections(self._campaigns.submitter.agent, checked)
         return checked
