@@ -12,6 +12,7 @@ import {
   waitForCondition,
 } from '../../fixtures/mesh.ts'
 import { REPOSITORY_ROOT_PATH } from '../../fixtures/python-folder.ts'
+import { parseSeeds } from './differential/draw.ts'
 import { type Installation, Researcher } from './differential/researcher.ts'
 import { drawScenario } from './differential/scenario.ts'
 
@@ -22,14 +23,6 @@ const CI_SEEDS = '8,9,14,21,28,40'
 const SEEDS = parseSeeds(process.env.ASKEE_SEEDS ?? chooseCaseCount(CI_SEEDS, '1-200'))
 
 vi.setConfig({ maxConcurrency: 2 })
-
-/** Reads a list such as `7,20-29`. */
-function parseSeeds(text: string): number[] {
-  return text.split(',').flatMap((range) => {
-    const [first = 0, last = first] = range.split('-').map(Number)
-    return Array.from({ length: last - first + 1 }, (_, i) => first + i)
-  })
-}
 
 describe('generated programs', () => {
   const mesh = new AgentMeshFixture()
