@@ -19,7 +19,7 @@ import { drawScenario } from './differential/scenario.ts'
 /** Another built checkout, such as an earlier release's, can take the place of this one. */
 const CHECKOUT = resolve(process.env.ASKEE_CHECKOUT ?? REPOSITORY_ROOT_PATH)
 /** These have all three forms of a run, and each finds other faults. */
-const CI_SEEDS = '8,9,14,21,28,40'
+const CI_SEEDS = '13,23,24,26,36,40'
 const SEEDS = parseSeeds(process.env.ASKEE_SEEDS ?? chooseCaseCount(CI_SEEDS, '1-200'))
 
 vi.setConfig({ maxConcurrency: 2 })

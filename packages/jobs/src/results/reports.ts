@@ -6,7 +6,7 @@ import { type JobNotice, note } from '../events.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import type { RunRecordEntry } from './record.ts'
-import { UnsentPaths } from './unsent-paths.ts'
+import { selectSetVariables, UnsentPaths } from './unsent-paths.ts'
 
 /** How many different paths are named. */
 const MAX_LISTED = 10
@@ -63,7 +63,7 @@ export class TaskReports {
       task.input.isUnreadPipe && report.readEmptyInput
         ? UNREAD_PIPE
         : paths?.judge(
-            { ...report, variables: variables.filter((name) => Object.hasOwn(process.env, name)) },
+            { ...report, variables: selectSetVariables(variables, Object.keys(process.env)) },
             { input: task.input.path, own: [...inputPaths, ...(attached?.keys() ?? [])], created },
           )
     this.#findings.set(task, {

@@ -32,6 +32,8 @@ const MAX_MOVED_FILES = 10_000
 const MAX_CAUSES = 3
 /** A volunteer may report any text as a name. */
 const VARIABLE_NAME = /^[A-Za-z_]\w*$/
+/** Python reports this name if code lists the variables. */
+const ALL_VARIABLES = 'os.environ'
 const CREATED = 'The task then created it. If it is an old output, move it away'
 const CAUTION =
   "A volunteer's task reported this path. It may hold secrets, and volunteers can read what is sent"
@@ -146,9 +148,15 @@ export class UnsentPaths {
     }
     for (const path of listed) yield this.#explainListed(path, files)
     for (const name of moved) yield this.#explainBaseName(name)
-    for (const name of variables)
-      if (VARIABLE_NAME.test(name) && !this.#isAbsent(join(this.#root, name)))
-        yield `read the environment variable ${name}, which is set on this computer but was not sent. If volunteers may see its value, ${this.#common.wording.sendVariable(name)}`
+    for (const name of variables) yield this.#explainVariable(name)
+  }
+
+  #explainVariable(name: string): string | undefined {
+    if (this.#isAbsent(join(this.#root, name))) return undefined
+    if (name === ALL_VARIABLES)
+      return `listed or copied ${name}, which in a task lacks the variables of this computer. Read each variable by its name`
+    if (!VARIABLE_NAME.test(name)) return undefined
+    return `read the environment variable ${name}, which is set on this computer but was not sent. If volunteers may see its value, ${this.#common.wording.sendVariable(name)}`
   }
 
   /** A file from outside the working directory has no other name in a task, so it counts only if it hides a local one. */
@@ -372,6 +380,11 @@ export class UnsentPaths {
   #quote(path: string): string {
     return this.#common.wording.quote(this.#show(path))
   }
+}
+
+/** Returns those of a task's missed variables that may have a value here. */
+export function selectSetVariables(missed: readonly string[], set: readonly string[]): string[] {
+  return missed.filter((name) => name === ALL_VARIABLES || set.includes(name))
 }
 
 /** Lists the data files that tasks see under their base names, although those are not their paths in the working directory. */

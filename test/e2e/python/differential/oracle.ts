@@ -210,6 +210,8 @@ function listItemCauses({ form, parts }: Scenario, run: Run, item: number): Caus
   const lacksVariable = run.variable !== undefined && !(form === 'script' && run.isVariableSent)
   if (lacksVariable && called.some(({ kind }) => kind === 'variable'))
     causes.push({ description: VARIABLE, isNamedBy: (message) => message.includes(VARIABLE) })
+  if (called.some(({ kind }) => kind === 'variables'))
+    causes.push({ description: 'os.environ', isNamedBy: (message) => message.includes('copied os.environ') })
   for (const { home, returnsObject, isEnum, className = '' } of called) {
     // Nor can a member of a library's enum come back from a function.
     if (form !== 'script' && home === 'labkit' && returnsObject && isEnum)

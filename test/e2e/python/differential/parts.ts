@@ -2,10 +2,25 @@
 import type { Random } from '@askee/core'
 import { oneIn, pick } from './draw.ts'
 import { drawFileAccess, drawTimeOrder, type FileAccess, type Home } from './files.ts'
-import { SEEDED_DRAWS, UNSEEDED_DRAWS, VARIABLE_READS, ZONE_READS } from './surroundings.ts'
+import {
+  SEEDED_DRAWS,
+  UNSEEDED_DRAWS,
+  VARIABLE_LISTINGS,
+  VARIABLE_READS,
+  ZONE_READS,
+} from './surroundings.ts'
 
 interface Behavior extends Partial<Omit<FileAccess, 'statements'>> {
-  readonly kind: 'arithmetic' | 'class' | 'clock' | 'created file' | 'file' | 'unseeded' | 'variable' | 'zone'
+  readonly kind:
+    | 'arithmetic'
+    | 'class'
+    | 'clock'
+    | 'created file'
+    | 'file'
+    | 'unseeded'
+    | 'variable'
+    | 'variables'
+    | 'zone'
   /** Returns the part's definitions. Each edit raises the version. */
   source(version: number): string
   /** The Python expression that the script stores in a global variable, and passes as `given`. */
@@ -103,6 +118,7 @@ function drawRandomNumbers(random: Random, { index }: Identity): Behavior {
 /** A library's search for its settings is no failure, so only the user's own code reads the variable. */
 function drawEnvironment(random: Random, { index, home }: Identity): Behavior {
   if (home === 'labkit' || oneIn(random, 2)) return evaluate('zone', index, pick(random, ZONE_READS))
+  if (oneIn(random, 4)) return evaluate('variables', index, pick(random, VARIABLE_LISTINGS))
   return evaluate('variable', index, pick(random, VARIABLE_READS))
 }
 

@@ -21,6 +21,8 @@ export const VARIABLE_READS = [
   `os.environ.get("${VARIABLE}")`,
   `os.getenv("${VARIABLE}", "1")`,
   `"${VARIABLE}" in os.environ`,
+]
+export const VARIABLE_LISTINGS = [
   `os.environ.copy().get("${VARIABLE}")`,
   `[value for name, value in os.environ.items() if name.startswith("STUDY_")]`,
 ]

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from .._campaign import Result
 from .._guest.paths import MAX_PATHS
+from .._guest.variables import ALL_VARIABLES
 from .._limits import warn_without_raising
 from .._shipping.files import File, absolute_path, item_path
 from .helper import ask
@@ -72,7 +73,8 @@ class UnsentPaths:
         """Describes what a task lacked although this computer has it, and the remedy."""
         readings = (one.rpartition("=") for one in result._missed_variables if one.isascii())
         # What a module of this process has read during its import arrives in a task among its loaded values.
-        variables = [name for module, _, name in readings if name in os.environ and module not in sys.modules]
+        names = [name for module, _, name in readings if module not in sys.modules]
+        variables = [name for name in names if name in os.environ or name == ALL_VARIABLES]
         if not (result._missed_paths or result._listed_folders or variables):
             return None
         has_input_file = input_name is not None and isinstance(result.input, os.PathLike)

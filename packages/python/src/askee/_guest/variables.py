@@ -9,7 +9,7 @@ from .callers import calling_frames, is_library, is_module_body
 # Importing `typing` would slow down the start of a small script.
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterator
     from typing import Any
 
     #: Gets a variable's name, the module that has read it, and the module that was being imported meanwhile.
@@ -18,6 +18,8 @@ if TYPE_CHECKING:
 
 #: These modules read a variable for their caller, as in `os.getenv` and `os.path.expandvars`.
 _READERS = (__name__, "os", "collections.abc", "posixpath", "ntpath")
+#: The name that is reported if code lists or copies the variables, since it may then use any of them.
+ALL_VARIABLES = "os.environ"
 
 
 def watch_variables(listener: Listener) -> None:
@@ -40,6 +42,10 @@ class _WatchedVariables(dict):  # type: ignore[type-arg]
             self._record(key)
         return super().__getitem__(key)
 
+    def __iter__(self) -> Iterator[Any]:
+        self._record(ALL_VARIABLES)
+        return super().__iter__()
+
     def _record(self, key: Any) -> None:
         frames = calling_frames()
         for frame in frames:
@@ -47,7 +53,7 @@ class _WatchedVariables(dict):  # type: ignore[type-arg]
                 break
             if frame.f_code.co_name == "setdefault":
                 self._defaulted.add(key)
-            if frame.f_code.co_name in ("setdefault", "pop", "expanduser"):
+            if frame.f_code.co_name in ("setdefault", "pop", "popitem", "expanduser"):
                 return
         if is_library(frame):
             return
