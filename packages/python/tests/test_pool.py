@@ -204,7 +204,42 @@ class Isolation(unittest.TestCase):
         expected = ["same in smaller batches: True", "distinct numbers: 20", "warned: True"]
         self.assertEqual(run(script, model="import random\nrng = random.Random()"), expected)
 
-    def test_a_generator_that_several_items_receive_causes_a_warning(self):
+    def test_each_round_draws_other_numbers_from_the_script_s_own_generators(self):
+        script = """
+            import importlib, model
+
+            def draw(_):
+                return rng.random(), model.rng.random()
+
+            def draw_rounds():
+                return [one for _ in range(3) for pair in unchecked(draw, [0] * 4).values() for one in pair]
+
+            rng = random.Random(1)
+            first = draw_rounds()
+            importlib.reload(model)
+            rng = random.Random(1)
+            print(len(set(first)), first == draw_rounds())
+        """
+        self.assertEqual(run(script, model="import random\nrng = random.Random(2)"), ["24 True"])
+
+    def test_an_item_fails_if_it_repeats_the_numbers_of_a_generator_that_it_shares(self):
+        script = """
+            class Model:
+                def __init__(self):
+                    self.rng = random.Random()
+
+            model = Model()
+            jobs = [
+                (lambda rng: rng.random(), [random.Random()] * 2),
+                (lambda _: model.rng.random(), [0, 1]),
+                (lambda rng: rng.random(), [random.Random(1), random.Random(1)]),
+            ]
+            for function, items in jobs:
+                print(["same numbers" in (one.error or "") for one in askee.map(function, items, local=True)])
+        """
+        self.assertEqual(run(script), ["[False, True]", "[False, True]", "[False, False]"])
+
+    def test_without_a_comparison_a_generator_that_several_items_receive_causes_a_warning(self):
         script = """
             separate = [random.Random(1), random.Random(2)]
             shared = [random.Random(1)] * 2

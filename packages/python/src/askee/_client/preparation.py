@@ -89,6 +89,7 @@ def prepare(
     shipment.spread_start_times(items[-1].index - items[0].index + 1)
     code, variables = shipment.identify(items[0].call)
     history = history_of(code)
+    shipment.generator_round = job.find_generator_round(shipment, variables)
 
     spread_size = choose_batch_size(len(items), job.options, submitter)
     size = spread_size
@@ -133,7 +134,7 @@ def identify_group(items: Sequence[Item], tasks: Tasks) -> Group:
     shipment = tasks.shipment
     digests = CallDigests(shipment, [item.call for item in items])
     item_digests = {item.index: digests.of_call(item.call) for item in items}
-    setup = digests.of_shared((shipment.initializer, shipment.settings))
+    setup = digests.of_shared((shipment.initializer, shipment.settings, shipment.generator_round))
     files = tasks.shared_files(())
     paths = [file for file in files.values() if isinstance(file, Path)]
     return Group(

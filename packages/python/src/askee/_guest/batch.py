@@ -20,7 +20,7 @@ from collections.abc import Iterator
 from contextlib import redirect_stderr, redirect_stdout
 
 from . import call_process, estimators, wire
-from .call_generators import Draws
+from .call_generators import CallGenerators, Draws
 from .isolation import Isolation
 from .observation import observer
 from .own_modules import OwnModules
@@ -49,7 +49,8 @@ class Batch:
         self._seed = self._envelope.seed + join_seeds([seed_offset] * SEED_PARTS)
         self._entropy = Entropy(self._seed)
         self._modules = OwnModules()
-        self._isolation = Isolation(self._modules, self._entropy, call_count=len(self._envelope.indexes))
+        generators = CallGenerators(self._envelope.generator_round)
+        self._isolation = Isolation(self._modules, self._entropy, generators, len(self._envelope.indexes))
         hooks.own_scopes = self._modules.scopes
         hooks.is_own, hooks.refuse = self._modules.is_own_scope, self._refuse
         #: The error of `hooks.refuse`, which is the outcome even if the researcher's code has caught it.
@@ -166,7 +167,7 @@ class Batch:
     def _differences_from_loop(self, index: int, draws: Draws) -> Iterator[str]:
         """Yields a warning for each reason why the call's result may not be that of a plain loop."""
         # Item 0 needs no warning: its global generators are not seeded again, so it draws as a loop would.
-        if index > 0:
+        if index > 0 or self._envelope.generator_round:
             for name in draws.global_names:
                 yield (
                     f"each item draws from its own stream of the global generator {name}, so the numbers are "

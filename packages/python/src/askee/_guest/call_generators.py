@@ -43,7 +43,9 @@ class _Variable(NamedTuple):
 class CallGenerators:
     """The generators of one batch. Each call runs between a `start` and a `finish`."""
 
-    def __init__(self) -> None:
+    def __init__(self, generator_round: int) -> None:
+        """:param generator_round: see `wire.Envelope`"""
+        self._round = generator_round
         #: The generators that are global variables, by `id`.
         self._variables: dict[int, _Variable] = {}
         #: Generators anywhere in the researcher's objects.
@@ -80,9 +82,9 @@ class CallGenerators:
                 continue
             variable = self._variables.get(id(generator))
             # Item 0 continues the researcher's own stream, as it would in a loop. Each later item gets a seed
-            # that combines the generator's original state (high bits) with the item's index (low 64 bits).
-            if variable is not None and index > 0:
-                reseed(generator, (variable.original_fingerprint << 64) | index)
+            # that combines the round, the generator's original state and the item's index.
+            if variable is not None and (index > 0 or self._round):
+                reseed(generator, (self._round << 128) | (variable.original_fingerprint << 64) | index)
             self._started[id(generator)] = generator, fingerprint(generator)
 
     def finish(self) -> Draws:

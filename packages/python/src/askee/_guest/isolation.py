@@ -37,7 +37,9 @@ class SharedState(Exception):
 class Isolation:
     """The state from which each call of a batch starts, and the means to return to it."""
 
-    def __init__(self, modules: OwnModules, entropy: Entropy, call_count: int) -> None:
+    def __init__(
+        self, modules: OwnModules, entropy: Entropy, generators: CallGenerators, call_count: int
+    ) -> None:
         """Installs the hooks that observe imports and changes to files."""
         self._modules = modules
         self._entropy = entropy
@@ -45,7 +47,7 @@ class Isolation:
         #: The index of the running call. None during the setup, and between calls.
         self._index: int | None = None
         self._snapshot = Snapshot()
-        self._generators = CallGenerators()
+        self._generators = generators
         self._files = FileTracker()
         #: The precision of `decimal` and `mpmath` with which each call starts.
         self._precision: Changes = {}

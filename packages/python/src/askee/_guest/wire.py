@@ -52,6 +52,8 @@ class Envelope(NamedTuple):
     zone: str
     #: Seeds the random numbers of each call, together with its index. See `Entropy` for its parts.
     seed: int
+    #: Distinguishes the jobs that use the researcher's own generators in one state. 0 for the first.
+    generator_round: int
     #: The index of each call in the body.
     indexes: list[int]
     #: The pickles of a `Body`.

@@ -62,6 +62,7 @@ class Cargo(Protocol):
 
     modules: Modules
     script: Script
+    generators: dict[int, object]
 
     def can_send(self, value: object) -> bool:
         """Whether a trial succeeds in pickling the value."""
@@ -316,6 +317,8 @@ class CallPickler(pickle.Pickler):
         if isinstance(value, (MethodType, BuiltinFunctionType)) and is_generator(value.__self__):
             # A method such as `random.random` is looked up on the generator that the task rebuilds.
             return getattr, (value.__self__, value.__name__)
+        if is_generator(value):
+            self._shipment.generators[id(value)] = value
         if isinstance(value, BuiltinFunctionType):
             self._record_builtin(value)
         if self._calls is None and self._is_library(type(value)) and is_library_state(value):

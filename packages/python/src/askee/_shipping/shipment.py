@@ -7,6 +7,7 @@ is a `Parcel`. What the parcels share accumulates in the shipment, so it is comp
 """
 
 import datetime
+import functools
 import hashlib
 import io
 import pathlib
@@ -18,6 +19,7 @@ from dataclasses import dataclass
 
 from .._errors import AskeeError
 from .._guest import codec, wire
+from .._guest.random import fingerprint
 from .._guest.wire import Call
 from .classes import members_of
 from .files import item_digest, item_path
@@ -58,6 +60,10 @@ class Shipment:
     ) -> None:
         #: Seeds the random numbers of each call, together with its index.
         self.seed = 0
+        #: See `wire.Envelope`.
+        self.generator_round = 0
+        #: The random generators that were pickled, by `id`.
+        self.generators: dict[int, object] = {}
         #: The researcher's time zone, as a value of the variable `TZ`.
         self.zone = "UTC"
         #: What a task runs before its calls, as with the `initializer` of a process pool.
@@ -82,6 +88,11 @@ class Shipment:
         self._task_state = TaskState(
             settings, self.script, modules, self.can_send, initializer and initializer[0]
         )
+
+    @functools.cached_property
+    def has_equal_generators(self) -> bool:
+        """Whether the script has given two generators the same seed, so that a loop repeats numbers too."""
+        return len({fingerprint(one) for one in self.generators.values()}) < len(self.generators)
 
     def spread_start_times(self, call_count: int) -> None:
         """
@@ -117,6 +128,7 @@ class Shipment:
             first_index=self._first_index,
             zone=self.zone,
             seed=self.seed,
+            generator_round=self.generator_round,
             indexes=indexes,
             body=body,
         )
@@ -125,7 +137,9 @@ class Shipment:
             values=frozenset(pickler.files),
             indexes=frozenset(indexes),
             names=frozenset(pickler.mentioned),
-            digest=hashlib.sha256(repr((self.seed, self.zone, indexes)).encode() + body).hexdigest(),
+            digest=hashlib.sha256(
+                repr((self.seed, self.generator_round, self.zone, indexes)).encode() + body
+            ).hexdigest(),
         )
 
     def derive_seed(self, calls: list[Call]) -> int:
