@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { addConfidenceSummary, createControlClient } from '@askee/client'
 import { concat, utf8 } from '@askee/core'
-import { DEFAULT_RUN_OPTIONS, type JobEvent, planJob, runJobOnMesh, summarizeCalls } from '@askee/jobs'
+import { DEFAULT_RUN_OPTIONS, type JobEvent, planJob, runJobOnMesh } from '@askee/jobs'
 import { describe, expect, it, vi } from 'vitest'
 import { createResultsCommand } from '../src/commands/jobs/results.ts'
 import { printNote, printToStdout, writeStdout } from '../src/terminal/output.ts'
@@ -69,14 +69,29 @@ describe.skipIf(process.platform === 'win32')('a run and a later fetch', () => {
     }
   })
 
-  it('WSM-12 leave the missed paths unchecked if the run was interrupted', async () => {
-    const { agent, run, fetch } = await createStudy(['a.csv', 'b.csv'])
+  it.each(['a table', 'a folder'])(
+    'WSM-12 the fetch finds the lacking files itself if the run was interrupted: %s',
+    async (form) => {
+      const { at, agent, run, fetch } = await createStudy(['a.csv', 'nowhere', 'b.csv'])
+      agent.isStalled = true
+      await expect(run(['b.csv'])).rejects.toThrow('interrupted')
+      agent.isStalled = false
+      const text = await fetch(...(form === 'a folder' ? ['--output-dir', at('o')] : []))
+      expect(text).toContain('looked for a.csv, which exists')
+      expect(text).not.toMatch(/can remain|nowhere|b\.csv/)
+      expect(existsSync(at('o/output.out'))).toBe(false)
+      expect(agent.requests[0]?.job?.unchecked).toBeNull()
+    },
+  )
+
+  it('WSM-12 a fetch on another computer delivers no result that needs a check', async () => {
+    const { at, agent, run, fetch } = await createStudy(['a.csv'])
     agent.isStalled = true
     await expect(run()).rejects.toThrow('interrupted')
     agent.isStalled = false
-    const text = await fetch()
-    expect(text).toMatch(/looked in vain for a\.csv, b\.csv\. .* was not checked/)
-    expect(text).not.toContain(REASSURANCE)
+    Object.assign(agent.requests[0]?.job?.unchecked ?? {}, { root: at('elsewhere') })
+    await expect(fetch('--output-dir', at('o'))).rejects.toMatchObject({ code: 'job/unchecked' })
+    expect(existsSync(at('o/output.out'))).toBe(false)
   })
 
   it('WSM-12 state no bound if no task has succeeded', async () => {
@@ -84,17 +99,4 @@ describe.skipIf(process.platform === 'win32')('a run and a later fetch', () => {
     for (const text of [await run(), await fetch()])
       expect(text).toContain('recomputed. No result is a success.')
   })
-})
-
-it("WSM-12 a later fetch reads the paths that a function's calls have missed", () => {
-  // The answer of a call that has returned 0 and missed `data`, as `_guest/wire.py` encodes it.
-  const bytes = Buffer.from(
-    '63000000000000005b226c697374222c5b227475706c65222c5b226279746573222c395d2c22222c22222c5b226c697374225d2c5b226c697374225d2c302c302c5b227475706c65222c66616c73652c5b226c697374222c2264617461225d2c5b226c697374225d5d5d5d010000000000000030',
-    'hex',
-  )
-  expect(summarizeCalls([{ path: '.askee-answer', bytes }])).toEqual({
-    report: { missed: ['data'] },
-    hasOnlyRaised: false,
-  })
-  expect(summarizeCalls([{ path: '.askee-answer', bytes: bytes.subarray(0, -1) }])).toBeUndefined()
 })

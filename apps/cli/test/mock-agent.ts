@@ -185,7 +185,7 @@ export class MockAgent {
     }: Partial<CampaignSubmission> & { rejections?: { task: number; reason: string | null }[] },
   ): string {
     const request = this.requests[index]
-    if (request && job?.isReportChecked) request.job = { ...request.job, isReportChecked: true }
+    if (request && job?.unchecked === null) request.job = { ...request.job, unchecked: null }
     if (request && job?.difference !== undefined) request.job = { ...request.job, difference: job.difference }
     for (const { task, reason } of rejections)
       this.#rejections.set(`${index}/${task}`, reason === null ? undefined : [{ reason }])
@@ -272,7 +272,7 @@ export class MockAgent {
         format: job?.format,
         outputDir: job?.outputDir,
         unsent: job?.unsent,
-        isReportChecked: job?.isReportChecked,
+        unchecked: job?.unchecked,
         difference: job?.difference,
       },
       ...counts,

@@ -225,12 +225,24 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
 })
 
 it.skipIf(process.platform === 'win32')(
-  'WSM-12 listings that are too long to repeat take bounded time, and count as not checked',
+  'WSM-12 listings that are too long to repeat take bounded time, and fail their task',
   async () => {
     const files = Object.fromEntries(Array.from({ length: 700 }, (_, at) => [`study/data/${at}.csv`, '']))
-    const patterns = Array.from({ length: 99 }, (_, at) => `data//*[${'Q'.repeat(400)}]x${at}`)
+    const patterns = Array.from({ length: 1500 }, (_, at) => `data//*[${'Q'.repeat(4)}]x${at}`)
     const { run } = await createStudy(files, () => patterns.map((pattern) => `listed-${hex(pattern)}`))
-    expect((await run()).text).toContain('n=2 missed or listed too many paths to check them all')
+    expect((await run()).text).toContain('n=2: missed or listed too many paths to check')
+    expect((await run({ absent: ['*'] })).text).not.toContain('too many paths')
+  },
+)
+
+it.skipIf(process.platform === 'win32')(
+  'WSM-12 a lacking file is found among thousands of missed paths',
+  async () => {
+    const missed = [...Array.from({ length: 5000 }, (_, at) => `old/${at}`), 'late.csv']
+    const { run } = await createStudy({ 'study/late.csv': '' }, () =>
+      missed.map((path) => `missed-${hex(path)}`),
+    )
+    expect((await run()).text).toContain('n=2: looked for late.csv')
   },
 )
 

@@ -3,18 +3,9 @@ import { appendFileSync, renameSync, rmSync, statSync, symlinkSync, utimesSync }
 import { normalize } from 'node:path'
 import { type ControlClient, createControlClient } from '@askee/client'
 import { concat, digestOf, utf8 } from '@askee/core'
-import {
-  DEFAULT_RUN_OPTIONS,
-  fetchJobResults,
-  type JobPart,
-  planJob,
-  RunRecord,
-  runJobOnMesh,
-} from '@askee/jobs'
+import { DEFAULT_RUN_OPTIONS, fetchJobResults, planJob, RunRecord, runJobOnMesh } from '@askee/jobs'
 import { encodeProgramInput } from '@askee/wasi'
 import { describe, expect, it, vi } from 'vitest'
-import { readFetchedPart, waitForPart } from '../src/commands/jobs/job-results.ts'
-import { assessJob } from '../src/commands/jobs/job-warnings.ts'
 import { encodeOutputRecord, encodeProgramOutput } from './mock-agent.ts'
 import { ARGUMENT_PRINTER_PROGRAM, createResearcherFixture } from './run-command.ts'
 
@@ -29,25 +20,6 @@ const fileRecord = (path: string, text: string): Uint8Array =>
     3,
     concat(new Uint8Array(Uint32Array.of(utf8(path).length).buffer), utf8(path), utf8(text)),
   )
-
-it('WSM-12 askee results mentions the paths that tasks missed, with and without a folder', async () => {
-  const { run, at, agent } = await createResearcherFixture({ a: '1', b: '2' })
-  const findings = [`missed-${Buffer.from('da\u001bta').toString('hex')}`, 'date']
-  const records = findings.map((finding) => fileRecord(`.askee-report/${finding}`, ''))
-  agent.answer = (stdin) => ({ output: concat(...records, encodeProgramOutput(stdin)) })
-  await run(['a', 'b'])
-  const client = createControlClient(at('control.sock'))
-  const record = new RunRecord(at('out'))
-  const campaign = { id: record.entries.get('a')?.campaign } as JobPart['campaign']
-  const part: JobPart = { campaign, format: 'program', names: new Map([[0, 'a']]), isNamed: true }
-  for (const ended of [
-    await waitForPart(client, part),
-    await readFetchedPart(client, part, record, at('out')),
-  ])
-    expect(assessJob([ended], []).notes).toEqual([
-      expect.stringMatching(/^tasks looked in vain for da[ -~]+ta\. /),
-    ])
-})
 
 describe('result names of askee run', () => {
   it('CMP-9 stay the same when a later run has other inputs', async () => {
@@ -168,7 +140,7 @@ describe('askee run with an existing output folder', () => {
       write('out/a.files/f', 'edited')
       const plain = createControlClient(at('control.sock'))
       const outcomes = { tasks: 1, succeeded: 1, failed: 0, outputs: 1 }
-      const annotateCampaign = vi.fn()
+      const annotateCampaign = vi.fn().mockResolvedValue(undefined)
       const client: ControlClient = {
         ...plain,
         annotateCampaign,

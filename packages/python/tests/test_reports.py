@@ -109,10 +109,10 @@ class Reports(unittest.TestCase):
         """
         self.assertEqual(run(script), ["[] [] ['work']"])
 
-    def test_the_paths_that_a_call_creates_do_not_use_up_the_report(self):
-        script = f"""
+    def test_the_paths_that_a_call_creates_come_last_in_its_report(self):
+        script = """
             def write(_):
-                for name in map(str, range({MAX_PATHS})):
+                for name in map(str, range(500)):
                     if not os.path.exists(name):
                         open(name, "w").close()
                 os.path.exists("data")
@@ -161,7 +161,7 @@ class Reports(unittest.TestCase):
 
     def test_a_report_is_optional_bounded_and_checked(self):
         self.assertIsNone(read_answer()._read_date)
-        long = read_answer((True, ["a" * 2000, *["b"] * 1000], []))
+        long = read_answer((True, ["a" * 2000, *["b"] * 2 * MAX_PATHS], []))
         self.assertEqual((long._read_date, len(long._missed_paths)), (True, MAX_PATHS - 1))
         for malformed in ((True, [1], []), (True,), "text"):
             self.assertIn("not valid data", read_answer(malformed).error)

@@ -38,6 +38,19 @@ class Variables(unittest.TestCase):
         self.assertNotIn("private", direct)
         self.assertEqual([in_module, *others], [direct, "None", "(None, None, 7)"])
 
+    def test_a_call_fails_if_its_own_code_lists_the_variables(self):
+        script = """
+            import library
+            attempt(lambda _: os.environ.copy().get("LIMIT"), 0)
+            attempt(lambda _: [name for name in os.environ if name.startswith("LIMIT")], 0)
+            attempt(lambda _: library.read(), 0)
+            print(unchecked(lambda _: "x" in dict(os.environ), [0], absent=["os.environ"]).values())
+        """
+        library = "import os\ndef read(): return os.environ.copy().get('LIMIT')"
+        copied, listed, *others = run(script, **{"site-packages/library": library})
+        self.assertRegex(copied, "^the function listed or copied os.environ")
+        self.assertEqual([listed, *others], [copied, "None", "[False]"])
+
 
 class Identities(unittest.TestCase):
     def test_a_library_s_sentinel_keeps_its_identity_or_is_refused(self):

@@ -4,7 +4,7 @@
  */
 
 /** The limit for each list of paths in a report. */
-const MAX_REPORTED_PATHS = 100
+const MAX_REPORTED_PATHS = 10_000
 /** Matches the name of a finding. A path is in hexadecimal. */
 const FINDING =
   /^\.askee-report\/(?:(date|clock|stdin)|(missed|made|listed|moved|left|variables)-((?:[0-9a-f]{2}){1,500}))$/
@@ -49,11 +49,6 @@ export function extractReport<File extends { readonly path: string }>(
     // A compiled program may test for a folder before it creates it.
     else if (kind === 'made') found.missed.delete(hex)
     else found[kind as keyof typeof found].add(hex)
-  }
-  // Many outputs that were opened to append must not displace a missing input.
-  if (found.missed.size > MAX_REPORTED_PATHS) {
-    const created = new Set(files.map(({ path }) => Buffer.from(`/${path}`).toString('hex')))
-    found.missed = found.missed.difference(created).union(found.missed)
   }
   for (const [field, paths] of Object.entries(found)) {
     if (paths.size === 0) continue

@@ -4,8 +4,9 @@ import { mkdirSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { groupJobs } from '@askee/client'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { connect } from '../../../apps/cli/src/api.ts'
+import { raiseNestedSandboxPriority } from '../../../packages/sandbox/test/support/sandbox-priority.ts'
 import { compileForWasi } from '../../../packages/wasi/test/programs/compile.ts'
 import { ASKEE_BIN_PATH } from '../../fixtures/askee.ts'
 import { AgentMeshFixture, type InProcessAgent, TEST_CONSENT_PURPOSE } from '../../fixtures/mesh.ts'
@@ -67,8 +68,39 @@ describe.runIf(program)('a task that missed a file', () => {
       await send(cwd, name, [])
       const cause = expect.stringMatching(CAUSE)
       expect(await read()).toEqual({ counts: [0, 1, 1], hasOutput: false, error: cause, window: [cause] })
+      const [{ id = '' } = {}] = groupJobs(await requester.client.campaigns()).filter(
+        (one) => one.title === name,
+      )
+      await expect(requester.client.jobRecordListing(id, {})).rejects.toThrow(CAUSE)
       await send(cwd, name, ['*.txt'])
       expect(await read()).toEqual({ counts: [1, 0, 1], hasOutput: true, error: 'None\n', window: [] })
     },
   )
+
+  it('WSM-12 fails for a later reader if its script has not waited for it', async () => {
+    onTestFinished(raiseNestedSandboxPriority())
+    const cwd = mkdtempSync(join(mesh.directory, 'home-'))
+    mkdirSync(join(cwd, 'sent'))
+    for (const path of ['sent/a.txt', 'offset.txt', 'optional.txt']) writeFileSync(join(cwd, path), '7')
+    await python(
+      cwd,
+      `import os
+os.environ["STUDY"] = "1"
+def look(name):
+    return os.listdir(name) if name == "sent" else os.getenv(name) if name.isupper() else os.path.exists(name)
+names = ["sent", "nowhere", "optional.txt", "UNSET", "offset.txt", "STUDY"]
+options = dict(purpose="${TEST_CONSENT_PURPOSE}", f=0, data=DATA, batch_size=3)
+askee.map(look, names, name="left", files=["sent"], absent=["optional.txt"], **options)`,
+    )
+    const job = groupJobs(await requester.client.campaigns()).find(({ title }) => title === 'left')
+    await Array.fromAsync(requester.client.results(job?.id ?? ''))
+    await expect(requester.client.jobRecordListing(job?.id ?? '', {})).rejects.toThrow('askee results')
+
+    const code = 'print(*(one.error or one.value for one in askee.results("left", data=DATA)), sep="\\n")'
+    expect((await python(mesh.directory, code)).trim().split('\n')).toEqual([
+      ...["['a.txt']", 'False', 'False', 'None'],
+      expect.stringMatching(CAUSE),
+      expect.stringContaining('variable STUDY'),
+    ])
+  })
 })

@@ -8,6 +8,34 @@ export const MAX_CAMPAIGN_PRIORITY = 100
 export const MAX_CAMPAIGN_NAME_LENGTH = 200
 const MAX_PATH_LENGTH = 32_768
 
+const pathSchema = z.string().max(MAX_PATH_LENGTH)
+const pathsSchema = z.array(pathSchema).max(1_000_000)
+
+/** What a later reader must know to find out whether a task lacked something that its sender has. */
+const senderSchema = z.object({
+  type: z.enum(['program', 'script', 'function']),
+  isFromPython: z.literal(true).optional(),
+  /** The working directory, and the folder of the script. */
+  root: pathSchema,
+  folder: pathSchema,
+  /** The options of these names. */
+  files: pathsSchema,
+  absoluteFiles: pathsSchema.optional(),
+  absent: pathsSchema,
+  /** The names of the environment variables that are set. */
+  variables: pathsSchema,
+  /** Of a function: its loaded modules, the files of its own packages, and the withheld files of all packages. */
+  modules: pathsSchema.optional(),
+  sent: pathsSchema.optional(),
+  withheld: pathsSchema.optional(),
+  /** The folders of the items' files, in a task and on the sender's computer. */
+  itemFolders: z
+    .array(z.tuple([pathSchema, pathSchema]))
+    .max(1_000_000)
+    .optional(),
+})
+export type SenderView = z.output<typeof senderSchema>
+
 /** Labels by which the researcher recognizes a campaign. They are never sent to volunteers. */
 export const jobLabelsSchema = z.object({
   /** The ID of the job's first campaign, in each later one. They inherit the job's name, owner, priority and hold. */
@@ -35,8 +63,8 @@ export const jobLabelsSchema = z.object({
   script: z.string().max(MAX_PATH_LENGTH).exactOptional(),
   /** Set once a script has received the results, if `some` or `all` of its values depend on the date. */
   receivedDates: z.enum(['some', 'all']).exactOptional(),
-  /** Set once the client has looked up on its computer all that the tasks have missed. */
-  isReportChecked: z.boolean().exactOptional(),
+  /** Null once the sender's computer has looked up all that the tasks have missed. */
+  unchecked: senderSchema.nullable().exactOptional(),
   /** The difference from a native run that has stopped the job. No reader hands out the results until it is empty again. */
   difference: z.string().max(MAX_PATH_LENGTH).exactOptional(),
 })

@@ -171,7 +171,7 @@ export type RunContinuation = z.output<typeof runContinuationSchema>
 const runSubmissionSchema = z.strictObject({
   options: runSettingsSchema,
   idempotencyKey: campaign.idempotencyKey,
-  job: jobLabelsSchema.pick({ id: true, owner: true }).optional(),
+  job: jobLabelsSchema.pick({ id: true, owner: true, unchecked: true }).optional(),
   taskNames: campaign.taskNames,
   /** Lets a later run continue the job. Its `view` takes the place of `job.id`. */
   continuation: runContinuationSchema.optional(),

@@ -4,9 +4,11 @@
  */
 import { errorCode, errorText, orUndefined, utf8 } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
-import type { ProgramFile, TaskReport } from '@askee/wasi'
+import type { ProgramFile } from '@askee/wasi'
 import { z } from 'zod'
 import { decodeOutcome, describeFailure, type TaskOutcome } from '../results/outputs.ts'
+import type { Observation } from '../results/reports.ts'
+import { MAX_REPORTED_PATHS } from '../results/unsent-paths.ts'
 import { decodePythonValue, formatPythonValue } from './values.ts'
 
 const ANSWER_FILE = '.askee-answer'
@@ -21,9 +23,9 @@ const MAX_CELL_LENGTH = 1000
 
 /** An answer travels as a tuple of these fields. */
 const ANSWER_FIELDS = ['outcome', 'stdout', 'stderr', 'warnings', 'streams', 'draws', 'callIndex', 'report']
-/** A call reports no more paths, and no longer ones. */
-const MAX_REPORTED_PATHS = 100
 const MAX_REPORTED_LENGTH = 2048
+
+const namesSchema = z.array(z.string().max(MAX_REPORTED_LENGTH)).max(MAX_REPORTED_PATHS).optional()
 
 const exceptionSchema = z
   .map(z.string(), z.unknown())
@@ -41,14 +43,8 @@ const answerSchema = z
       stderr: z.string(),
       /** The index with which the call was sent. The answers in stored jobs may lack it. */
       callIndex: z.number().optional().catch(undefined),
-      /** The second field lists the paths that the call missed. The answers in stored jobs may lack it. */
-      report: z
-        .tuple(
-          [z.unknown(), z.array(z.string().max(MAX_REPORTED_LENGTH)).max(MAX_REPORTED_PATHS)],
-          z.unknown(),
-        )
-        .optional()
-        .catch(undefined),
+      /** Whether the call read the date, its missed paths, its listed folders and its missed variables. */
+      report: z.tuple([z.unknown(), namesSchema, namesSchema, namesSchema]).optional().catch(undefined),
     }),
   )
 const answersSchema = z.array(answerSchema).min(1)
@@ -91,7 +87,7 @@ export async function readCallResults(
   if (answers === undefined) return [failedCall('the task has no valid answers')]
 
   const { common, byCall } = groupFiles(task.output.files)
-  const results = answers.map(({ outcome, stdout, stderr, callIndex }, offset) => {
+  return answers.map(({ outcome, stdout, stderr, callIndex }, offset) => {
     const own = byCall.get(String(callIndex ?? firstIndex + offset)) ?? []
     // The common files are written once, with the first call's.
     const files = withoutDuplicates(offset === 0 ? [...common, ...own] : own)
@@ -99,30 +95,30 @@ export async function readCallResults(
     if (outcome instanceof Uint8Array) return returned(outcome, printed, files)
     return failedCall(outcome.summary, printed + outcome.traceback, files)
   })
-  return results.map((result, offset) => {
-    const report = toReport(answers.slice(offset, offset + 1))
-    if (report === undefined) return result
-    return { ...result, outcome: { ...result.outcome, output: { ...result.outcome.output, report } } }
+}
+
+/** Returns what each call of a task that has returned a value has reported, with its place in the task. */
+export async function readCallObservations(
+  output: Uint8Array,
+  trap: string | null,
+): Promise<(Observation & { call: number })[]> {
+  const { files } = (await decodeOutcome('program', { output, trap })).output
+  const { byCall } = groupFiles(files)
+  return (readAnswers(files) ?? []).flatMap(({ outcome, callIndex, report }, call) => {
+    const [, missed, listed, variables] = report ?? []
+    const created = byCall.get(String(callIndex))?.map(({ path }) => path) ?? []
+    return outcome instanceof Uint8Array ? [{ call, created, report: { missed, listed, variables } }] : []
   })
 }
 
-/** Returns the paths that a task's calls have missed, and whether all of them failed. Undefined if it has no answers. */
-export function summarizeCalls(
-  files: readonly ProgramFile[],
-): { report: TaskReport | undefined; hasOnlyRaised: boolean } | undefined {
-  const encoded = files.find(({ path }) => path === ANSWER_FILE)?.bytes
-  const decoded = encoded && orUndefined(() => decodePythonValue(encoded).value)
-  const answers = answersSchema.safeParse(decoded).data
-  if (answers === undefined) return undefined
-  return {
-    report: toReport(answers),
-    hasOnlyRaised: !answers.some(({ outcome }) => outcome instanceof Uint8Array),
-  }
+/** Whether the task ran a function, and each call raised an exception. */
+export function hasOnlyRaised(files: readonly ProgramFile[]): boolean {
+  return readAnswers(files)?.every(({ outcome }) => !(outcome instanceof Uint8Array)) === true
 }
 
-function toReport(answers: readonly z.output<typeof answerSchema>[]): TaskReport | undefined {
-  const missed = new Set(answers.flatMap(({ report }) => report?.[1] ?? []))
-  return missed.size === 0 ? undefined : { missed: [...missed].slice(0, MAX_REPORTED_PATHS) }
+function readAnswers(files: readonly ProgramFile[]): z.output<typeof answersSchema> | undefined {
+  const encoded = files.find(({ path }) => path === ANSWER_FILE)?.bytes
+  return answersSchema.safeParse(encoded && orUndefined(() => decodePythonValue(encoded).value)).data
 }
 
 interface CreatedFiles {

@@ -2,6 +2,7 @@
 import { buffer } from 'node:stream/consumers'
 import { type CampaignOverviewView, findRejection } from '@askee/client'
 import { AskeeError } from '@askee/core'
+import { escapeTerminalText } from '@askee/core/text'
 import { type OutputPart, type OutputSource, sliceOutput, tryIndexProgramOutput } from '@askee/wasi'
 import {
   formatItemTable,
@@ -35,6 +36,19 @@ export type StoredPart = ResultPart &
     | { readonly tasks: readonly TaskState[]; open(digest: string): Promise<OutputSource | undefined> }
     | { readonly outputDir: string; readonly entries: ReadonlyMap<string, RunRecordEntry> }
   )
+
+/**
+ * A record would present a rejected result as a right one.
+ * @throws AskeeError `job/rejected`
+ */
+export function assertNoneRejected(part: StoredPart): void {
+  for (const [index, name] of part.names) {
+    const reason = 'tasks' in part ? findRejection(part.tasks[index]?.rejections) : undefined
+    if (reason === undefined) continue
+    const text = `a record cannot publish the rejected result of task ${name}. Repeat the job as its error says: ${reason}`
+    throw new AskeeError('job/rejected', escapeTerminalText(text))
+  }
+}
 
 interface Content {
   readonly stdout: OutputPart

@@ -4,7 +4,7 @@ import { join, posix } from 'node:path'
 import { getOrInsert, orUndefined } from '@askee/core'
 
 /** How many entries the searches for one report examine together. */
-const MAX_ENTRIES = 50_000
+const MAX_ENTRIES = 1_000_000
 /** Matches one element of a pattern: a set such as `[!a-c]`, or a single character. */
 const ELEMENT = /\[!?\]?[^\]]*\]|./gsu
 

@@ -1,5 +1,6 @@
 /** Judges the reports of a job's tasks: docs/internals/execution.md, "What a task reports". */
 import { dirname, resolve } from 'node:path'
+import type { SenderView } from '@askee/client'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import type { ProgramOutput, TaskReport } from '@askee/wasi'
 import { type JobNotice, note } from '../events.ts'
@@ -10,8 +11,6 @@ import { selectSetVariables, UnsentPaths } from './unsent-paths.ts'
 
 /** How many different paths are named. */
 const MAX_LISTED = 10
-/** A task reports no more paths of each kind. */
-const MAX_REPORTED_PATHS = 100
 
 const UNREAD_PIPE =
   'read its standard input, but a pipe is not sent, because it may never end. To send it, add --each /dev/stdin. For an empty input, add </dev/null'
@@ -36,8 +35,6 @@ interface Findings {
   /** The first path that it missed, and the first file that it left behind. */
   readonly missed: string | undefined
   readonly left: string | undefined
-  /** Whether a list of paths, or the repetition of a listing, has reached its limit. */
-  readonly isTruncated: boolean
 }
 
 export class TaskReports {
@@ -70,9 +67,6 @@ export class TaskReports {
       name: this.#nameOf(resultName),
       missed: missed[0],
       left: left[0],
-      isTruncated:
-        reason === undefined &&
-        (Math.max(missed.length, listed.length) >= MAX_REPORTED_PATHS || paths?.isTruncated === true),
     })
     return reason
   }
@@ -85,10 +79,24 @@ export class TaskReports {
     this.#job.context.emit(note('missing-file', `${this.#nameOf(resultName)} ${text}`))
   }
 
+  /** Returns the label with which a later reader judges the reports that this run does not see. */
+  describeSender(): SenderView | undefined {
+    const { context, options, program, source } = this.#job
+    if (options.isStaging) return undefined
+    return {
+      type: source.isInterpreter ? 'script' : 'program',
+      root: resolve(context.root),
+      folder: dirname(resolve(program)),
+      files: [...(options.files ?? [])],
+      absoluteFiles: options.absoluteFiles?.slice(),
+      absent: [...(options.absent ?? [])],
+      variables: Object.keys(process.env),
+    }
+  }
+
   /** Whether all paths that the task missed are known. */
   isChecked(task: JobDefinition): boolean {
-    const findings = this.#findings.get(task)
-    return this.#job.isObserved === true && findings !== undefined && !findings.isTruncated
+    return this.#job.isObserved === true && this.#findings.has(task)
   }
 
   /** Emits each kind of finding once, with the number of its tasks. */
@@ -108,14 +116,6 @@ export class TaskReports {
         note(
           'missed-path',
           `${tasks} looked in vain for a path such as ${escapeTerminalText(missed)}. If the script needs it, add it to the job's shared files`,
-        ),
-    )
-    emitOnce(
-      ({ isTruncated }) => isTruncated,
-      (tasks) =>
-        note(
-          'missing-file',
-          `${tasks} missed or listed too many paths to check them all for files that were not sent`,
         ),
     )
     emitOnce(

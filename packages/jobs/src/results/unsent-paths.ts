@@ -18,6 +18,8 @@ import { findSourceRoot } from '../python/aliases.ts'
 import { createPathMatcher, LocalListings } from './local-listing.ts'
 import { createPathGuard } from './testable-paths.ts'
 
+/** A task reports no more paths. */
+export const MAX_REPORTED_PATHS = 10_000
 /** The home folder of a script or function. */
 const TASK_HOME = '/home'
 /** The folders that every task has. */
@@ -94,6 +96,7 @@ export class UnsentPaths {
   readonly #unsentEntries = new Map<string, { entries: readonly string[]; isWhole: boolean }>()
   /** The result of `#explainMoved`, by pattern. */
   readonly #intruders = new Map<string, string | undefined>()
+  /** Whether the present `judge` has examined only a part of a listing. */
   #isTruncated = false
 
   /** @param absent the patterns of the option `absent` */
@@ -120,11 +123,6 @@ export class UnsentPaths {
     }
   }
 
-  /** Whether the last `judge` has examined only a part of a listing. */
-  get isTruncated(): boolean {
-    return this.#isTruncated
-  }
-
   /**
    * Returns why a task's result must be rejected, as in "looked for a.csv, which …", or undefined if it lacked nothing.
    * @param report its `variables` must be only those that are set on this computer
@@ -135,9 +133,15 @@ export class UnsentPaths {
     const causes = new Set<string>()
     for (const cause of this.#listCauses(report, files))
       if (cause !== undefined && causes.add(cause).size === MAX_CAUSES) break
-    if (causes.size === 0) return undefined
+    if (causes.size === 0) return this.#explainTruncation(report)
     const remedy = `if tasks should lack it, name it in ${this.#common.wording.absent}`
     return escapeTerminalText(`${[...causes].join('; it also ')}; ${remedy}`)
+  }
+
+  #explainTruncation({ missed = [], listed = [] }: TaskReport): string | undefined {
+    const isTruncated = this.#isTruncated || missed.length + listed.length >= MAX_REPORTED_PATHS
+    if (!isTruncated || this.#isAbsent(join(this.#root, '*'))) return undefined
+    return `missed or listed too many paths to check whether you have one that was not sent. If tasks have all that they need, name '*' in ${this.#common.wording.absent}`
   }
 
   *#listCauses(report: TaskReport, files: TaskFiles): Generator<string | undefined> {

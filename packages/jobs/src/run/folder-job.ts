@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import {
   type CampaignSummaryView,
+  type JobLabelsView,
   mergeConfidenceReports,
   type NodeStatusView,
   qualifyConfidence,
@@ -11,6 +12,7 @@ import { escapeTerminalText, formatCount } from '@askee/core/text'
 import { formatLostWork } from '../campaign/advice.ts'
 import { retryAcrossAgentRestarts } from '../campaign/restarts.ts'
 import { buildJobRules, type CampaignPlan } from '../campaign/send.ts'
+import type { NativeCheck } from '../comparison/check.ts'
 import { usageError } from '../errors.ts'
 import { type Emit, note, warning } from '../events.ts'
 import type { JobHost } from '../host.ts'
@@ -24,6 +26,7 @@ const HEAD_START_MS = 3000
 interface Plan extends Pick<CampaignPlan, 'task'> {
   readonly options: RunOptions
   readonly status: NodeStatusView
+  readonly nativeCheck: NativeCheck
 }
 
 export class FolderJob {
@@ -150,6 +153,13 @@ export class FolderJob {
     return `${summary} These figures include earlier results that this run replaced or did not use.`
   }
 
+  /** The labels of the job's next campaign. */
+  get labels(): JobLabelsView {
+    const { task, nativeCheck } = this.#plan
+    const unchecked = task.kind === 'program' && nativeCheck.reports.describeSender()
+    return { format: task.kind, ...(this.id && { id: this.id }), ...(unchecked && { unchecked }) }
+  }
+
   /** Stores this run's verdicts with the agent, so that a later fetch and the window apply them too. */
   async storeRejections(id: string, rejections: RejectionChange[]): Promise<void> {
     if (this.#foreign.has(id)) return
@@ -166,11 +176,9 @@ export class FolderJob {
   async markChecked(campaigns: readonly (string | undefined)[]): Promise<void> {
     const entries = Map.groupBy(this.#record.entries.values(), ({ campaign }) => campaign)
     for (const [id = '', { length }] of Map.groupBy(campaigns, (one) => one)) {
-      const all = entries.get(id) ?? []
-      if (this.#foreign.has(id) || length < all.length || !all.some(({ written }) => written?.report))
-        continue
-      // Without the label, a later fetch says that the paths were not checked.
-      await this.#client.annotateCampaign(id, { job: { isReportChecked: true } }).catch(() => undefined)
+      if (id === '' || this.#foreign.has(id) || length < (entries.get(id)?.length ?? 0)) continue
+      // If this fails, a later reader checks the reports again.
+      await this.#client.annotateCampaign(id, { job: { unchecked: null } }).catch(() => undefined)
     }
   }
 

@@ -399,9 +399,8 @@ class MeshRun {
       assertUnchanged()
       this.#record.save(entries({ campaign: '', idempotencyKey }), { flush: true })
     }
-    const { id } = this.#job
     const part = {
-      job: { format: this.#plan.task.kind, ...(id && { id }), ...(unsent > 0 && { unsent }) },
+      job: { ...this.#job.labels, ...(unsent > 0 && { unsent }) },
       taskNames: tasks.map(({ name }) => name),
       ...(status.features?.includes('task-rows') && { taskRows: this.#plan.rowsOf(tasks) }),
       ...(this.#isHeld && { held: true }),

@@ -63,10 +63,20 @@ export interface JobLabels {
   readonly script?: string
   /** Set once a script has received the results, if `some` or `all` of its values depend on the date. */
   readonly receivedDates?: 'some' | 'all'
-  /** Set once the client has looked up on its computer all that the tasks have missed. */
-  readonly isReportChecked?: boolean
+  /** Null once the sender's computer has looked up all that the tasks have missed. */
+  readonly unchecked?: Sender | null
   /** The difference from a native run that has stopped the job. Empty once it no longer stands. */
   readonly difference?: string
+}
+
+/** What a campaign's sender has sent and declared absent. The requester only stores it. */
+interface Sender {
+  readonly type: 'program' | 'script' | 'function'
+  readonly root: string
+  readonly folder: string
+  readonly files: string[]
+  readonly absent: string[]
+  readonly variables: string[]
 }
 
 /** Each task's name, or null if a later campaign of the job has a task with that name, which replaces it. */

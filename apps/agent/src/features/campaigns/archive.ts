@@ -18,10 +18,16 @@ export type ResultStore = Pick<
   'list' | 'output' | 'outputSize' | 'overview' | 'taskNames' | 'taskRows'
 >
 
-/** Reads the campaigns of a campaign's whole job. */
-export function readJobParts(requester: ResultStore, id: CampaignId): Promise<StoredPart[]> {
+/**
+ * Reads the campaigns of a campaign's whole job.
+ * @throws AskeeError `job/result-differs`, `job/unchecked`
+ */
+export async function readJobParts(requester: ResultStore, id: CampaignId): Promise<StoredPart[]> {
+  const { assertChecked } = await import('@askee/jobs')
   const { campaigns = [] } = findJobOfCampaign(requester.list([id]), id) ?? {}
-  return Array.fromAsync(campaigns, (campaign) => readPart(requester, campaign.id as CampaignId))
+  const parts = await Array.fromAsync(campaigns, (campaign) => readPart(requester, campaign.id as CampaignId))
+  for (const part of parts) await assertChecked(part)
+  return parts
 }
 
 export async function readPart(requester: ResultStore, id: CampaignId): Promise<StoredPart> {

@@ -1,9 +1,9 @@
 import { homedir } from 'node:os'
 import { Readable } from 'node:stream'
 import { findJobOfCampaign, type QueuedJob, recordRoutes } from '@askee/client'
-import type { CampaignId } from '@askee/core'
 import { defineFeature } from '../../runtime/feature.ts'
 import { AGENT_VERSION } from '../../version.ts'
+import { readJobParts } from '../campaigns/archive.ts'
 import { computeFeature } from '../compute/feature.ts'
 
 /** A volunteer's agent never needs this package. */
@@ -16,11 +16,10 @@ export const recordsFeature = defineFeature({
   handlers({ requester, identity, clock, timers }) {
     const components = () => ({ requester, identity, clock, timers, version: AGENT_VERSION, home: homedir() })
     const jobOf = async (id: string): Promise<QueuedJob> => {
-      const { assertNotStopped, nameTasks } = await import('@askee/jobs')
-      const job = findJobOfCampaign(requester.list([requester.find(id)]), requester.find(id)) as QueuedJob
-      for (const campaign of job.campaigns)
-        assertNotStopped({ campaign, ...nameTasks(campaign, requester.taskNames(campaign.id as CampaignId)) })
-      return job
+      const { assertNoneRejected } = await import('@askee/jobs/archive')
+      const campaign = requester.find(id)
+      for (const part of await readJobParts(requester, campaign)) assertNoneRejected(part)
+      return findJobOfCampaign(requester.list([campaign]), campaign) as QueuedJob
     }
     return {
       async jobRecord({ params, body }, reply) {

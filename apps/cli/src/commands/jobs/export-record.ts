@@ -34,6 +34,8 @@ export async function exportRecord(
   const notes: string[] = []
   const jobs = selectJobs(await client.campaigns(), [word], 'none', (note) => notes.push(note))
   const [{ id, campaigns }] = jobs as [SelectedJob]
+  if (campaigns.some(({ job }) => job?.unchecked))
+    await (await import('@askee/jobs')).checkFinishedResults(client, campaigns)
   const campaign = campaigns[0]?.id ?? id
   const maxInputBytes = maxInputMb === undefined ? undefined : Math.floor(maxInputMb * MIB)
   const options = { maxInputBytes, authors: authors?.slice(), license }

@@ -7,6 +7,7 @@ import {
   collectCampaignResults,
   describeFailure,
   formatUndecidedReasons,
+  hasOnlyRaised,
   type ItemResult,
   ignoreAcceptedExitCode,
   isCrash,
@@ -17,11 +18,9 @@ import {
   readAdviceContext,
   readStoredErrorTail,
   STDERR_TAIL_BYTES,
-  summarizeCalls,
   withFlags,
   withOutcome,
 } from '@askee/jobs'
-import type { TaskReport } from '@askee/wasi'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { extractAgentOptions, printNpxHint } from '../../terminal/hints.ts'
@@ -42,7 +41,6 @@ export interface TaskEnding {
   readonly preview: string
   /** The end of a failed program's error output. Only the first failures have it. */
   readonly stderr?: Uint8Array | undefined
-  readonly report?: TaskReport | undefined
   /** Whether the task ran a function, and each call raised an exception. */
   readonly hasOnlyRaised?: boolean | undefined
 }
@@ -70,14 +68,13 @@ export async function readEnding(
     return await withOutcome(part, pieces, trap, (outcome, read) => {
       const error = ignoreAcceptedExitCode(describeFailure(outcome), okExit)
       const [stdout = new Uint8Array()] = read('stdout')
-      const { stderr, files, report } = outcome.output
+      const { stderr, files } = outcome.output
       const lastLine = stderr.subarray(stderr.subarray(0, -1).lastIndexOf(0x0a) + 1)
       return {
         error,
         preview: formatPreview(error === null ? stdout : lastLine),
         stderr: error === null ? undefined : stderr.slice(-STDERR_TAIL_BYTES),
-        report,
-        ...summarizeCalls(files),
+        hasOnlyRaised: hasOnlyRaised(files),
       }
     })
   } catch (error) {
@@ -117,7 +114,7 @@ export async function readFetchedPart(
   const { id, job } = part.campaign
   const endings = new Map<number, TaskEnding>()
   let examined = 0
-  for (const [name, { campaign, index, failure, written }] of record.entries) {
+  for (const [name, { campaign, index, failure }] of record.entries) {
     const error = ignoreAcceptedExitCode(failure, job?.okExit)
     // A task of a Python function has an entry for each item, and has failed if any has.
     if (campaign === id && error !== undefined && !endings.get(index)?.error)
@@ -128,7 +125,6 @@ export async function readFetchedPart(
           error !== null && examined++ < MAX_EXAMINED_FAILURES
             ? readStoredErrorTail(outputDir, name, STDERR_TAIL_BYTES)
             : undefined,
-        report: endings.get(index)?.report ?? written?.report,
       })
   }
   return { ...part, endings, view: await client.overview(id) }

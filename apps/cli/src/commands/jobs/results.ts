@@ -4,6 +4,8 @@ import { type SelectedJob, selectJobs } from '@askee/client'
 import type { Fuel } from '@askee/core'
 import {
   assertNotStopped,
+  checkFinishedResults,
+  checkWhileReading,
   collectCampaignResults,
   explainTraps,
   type FailureAdviceContext,
@@ -34,6 +36,7 @@ import { formatOutputCell } from '../../terminal/output-cell.ts'
 import { alignRight, formatTable } from '../../terminal/table.ts'
 import { type ClientOptions, createClient } from '../client.ts'
 import { InterruptNotice } from './interrupt-notice.ts'
+import { assessJob } from './job-confidence.ts'
 import { createTerminalContext } from './job-events.ts'
 import {
   type EndedPart,
@@ -46,7 +49,6 @@ import {
   waitForPart,
 } from './job-results.ts'
 import { JOBS_HELP } from './job-selection.ts'
-import { assessJob } from './job-warnings.ts'
 import { OutputFolder } from './output-folder.ts'
 import { findRecords } from './record-selection.ts'
 import { type AwaitedCampaigns, formatUnsentTasks, reportWhileWaiting, shortId } from './waiting.ts'
@@ -60,6 +62,7 @@ interface ResultsOptions extends ClientOptions {
   readonly stdout?: string
   readonly stderr?: string
   readonly forPython?: boolean
+  readonly onlyCheck?: boolean
 }
 
 export function createResultsCommand(): Command {
@@ -82,6 +85,7 @@ export function createResultsCommand(): Command {
     .addOption(createDetailsOption())
     .option('--json', 'print one object for each part of a job, or one for a whole job from Python')
     .addOption(new Option('--for-python', 'read a record for the Python package').hideHelp())
+    .addOption(new Option('--only-check', 'store the verdicts that the Python package needs').hideHelp())
     .action(async (words: string[], options: ResultsOptions) => {
       const records = await findRecords(words, options)
       const names = words.filter((word) => !records.includes(word))
@@ -96,8 +100,11 @@ export function createResultsCommand(): Command {
     })
 }
 
-async function showJob(client: ControlClient, job: SelectedJob, options: ResultsOptions): Promise<void> {
-  const { outputDir, stdout, stderr } = options
+async function showJob(agent: ControlClient, job: SelectedJob, options: ResultsOptions): Promise<void> {
+  const { outputDir, stdout, stderr, onlyCheck } = options
+  if (stdout !== undefined || onlyCheck) await checkFinishedResults(agent, job.campaigns)
+  if (onlyCheck) return writeStdout('{}\n')
+  const client = checkWhileReading(agent, job.campaigns)
   const loadParts = () =>
     Promise.all(
       job.campaigns.map(async (campaign) => {
@@ -133,12 +140,12 @@ async function showJob(client: ControlClient, job: SelectedJob, options: Results
   )
   notice.onEvent({ type: 'step-ended' })
   const rows = items?.map(toItemRow) ?? listTasksInOrder(ended)
-  const { notes, confidence, qualify } = assessJob(ended, rows)
+  const { confidence, qualify } = assessJob(ended, rows)
   if (options.json === true) await printJobJson(client, job, ended, qualify)
   else await printJobTable(client, job.id, ended, items ? 'item' : 'task', rows)
   for (const { view } of ended)
     for (const line of [...formatLostWork(view.lost), ...formatRevisions(view)]) printNote(line)
-  for (const line of [...notes, ...formatConfidence(confidence)]) printNote(line)
+  for (const line of formatConfidence(confidence)) printNote(line)
   if (outputDir !== undefined) printNote(`results are in ${escapeTerminalText(outputDir)}`)
   const isPartial = (job.labels.unsent ?? 0) > 0
   if (isPartial) printNote(formatUnsentTasks(job))

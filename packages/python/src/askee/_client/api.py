@@ -121,7 +121,7 @@ class JobLabels(TypedDict, total=False):
     #: The difference from a native run that has stopped the job. Empty once it no longer stands.
     difference: str
     #: The warnings about paths that tasks lacked. Absent if the client has looked up no path.
-    isReportChecked: bool
+    unchecked: dict[str, object] | None
 
 
 class FoundCampaign(TypedDict):

@@ -61,7 +61,6 @@ class Calls:
         self._open = set(self._items)
         #: Whether the group's cost has yet to be added to the function's history, which sizes later batches.
         self._is_history_due = bool(items)
-        self._has_reported_paths = False
         self._sample: Sample | None = None
         #: The results that are being compared, stored so that an interruption loses none.
         self._unchecked: list[Result] | None = None
@@ -229,8 +228,7 @@ class Calls:
         """Tracks the results that the script gets. After the last one, records that for a later run."""
         self._open.difference_update(result.index for result in results)
         has_all_results = bool(results) and not self._open
-        self._has_reported_paths |= any(one._missed_paths or one._listed_folders for one in results)
-        if has_all_results and self._has_reported_paths:
+        if has_all_results:
             mark_checked(self.campaigns)
         if self._campaigns is not None:
             self._campaigns.note_delivery(results, is_last=has_all_results and not self._rounds.is_cancelled)

@@ -47,7 +47,6 @@ class ProgramResults(Campaign):
         self._name = "program" if isinstance(program, bytes) else Path(program).name.removesuffix(".wasm")
         self._common = read_common(options.files)
         self._unsent_paths = UnsentPaths(options.files, options.absent, is_program=True)
-        self._has_reported_paths = False
         self._common_times = modification_times({Path(one).name: local_path(one) for one in options.files})
         #: A submission that is repeated must have the same inputs.
         self._date = time.time() * 1000
@@ -115,7 +114,8 @@ class ProgramResults(Campaign):
         placed = [([position], task) for position, task in zip(positions, tasks)]
         # The times are no part of the work, which an idempotency key identifies in every process.
         work = [{**one, "date": None, "modified": None} for one in (fields, *tasks)]
-        submitted = self._campaigns.submit([work, positions], fields, placed)
+        labels = {"unchecked": self._unsent_paths.describe_sender()}
+        submitted = self._campaigns.submit([work, positions], {**fields, "job": labels}, placed)
         for text in submitted["warnings"]:
             warnings.warn(
                 escape_controls(f"{self._name}: {text}"), skip_file_prefixes=(_PACKAGE_FOLDER,), stacklevel=2
@@ -164,12 +164,10 @@ class ProgramResults(Campaign):
                 while (task := campaign.next_update()) is not None:
                     yield from self._check(self._place(task, [positions[task.index]]))
                 self._sent.popleft()
-        if self._has_reported_paths:
-            mark_checked(campaigns.all)
+        mark_checked(campaigns.all)
 
     def _check(self, results: list[Result]) -> list[Result]:
         """Rejects the results whose tasks lacked a path that this computer has."""
-        self._has_reported_paths |= any(one._missed_paths or one._missed_variables for one in results)
         checked = [self._unsent_paths.check(one, self._file_name(one.input)) for one in results]
         store_rejections(self._campaigns.submitter.agent, checked)
         return checked

@@ -1,21 +1,16 @@
 """
 Passes the verdicts on a job's results from the run that has sent it to whoever fetches them later.
 
-Only that run knows its folder and its `files`, so it stores with the agent which results it has rejected. If
-it ended too early for that, a later reader can only list the paths that tasks missed. `askee results` does
-the same, in apps/cli/src/commands/jobs/job-warnings.ts.
+That run stores with the agent which results it has rejected. If it ends too early for that, a later reader
+takes its place: see packages/jobs/src/results/unchecked.ts.
 """
 
-import logging
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
 from .._agent import Agent
 from .._campaign import Campaign, Result
 from .._errors import escape_controls, ignoring
-from .api import JobLabels
-
-_MAX_LISTED = 10
 
 
 def reject(result: Result, reason: str) -> Result:
@@ -46,30 +41,11 @@ def store_rejections(agent: Agent, results: Iterable[Result]) -> None:
 def mark_checked(campaigns: Iterable[Campaign]) -> None:
     """Records that all reports of the campaigns were examined."""
     for campaign in campaigns:
-        # Without the label, a later reader says that the paths were not checked.
-        labels = {"isReportChecked": True}
+        # If this fails, a later reader checks the reports again.
+        labels = {"unchecked": None}
         campaign._agent.try_ask("POST", f"/v1/campaigns/{campaign.id}/annotate", {"job": labels})
 
 
 def apply_stored_rejection(result: Result) -> Result:
     reason = result._origin and result._origin.rejection
     return reject(result, escape_controls(reason)) if reason else result
-
-
-def warn_about_unchecked(results: Iterable[tuple[Result, JobLabels]]) -> bool:
-    """Lists the missed paths that no run has looked up. Returns whether there were any."""
-    unchecked = dict.fromkeys(
-        path
-        for result, labels in results
-        if not labels.get("isReportChecked") and result.error is None
-        for path in result._missed_paths
-    )
-    if unchecked:
-        more = len(unchecked) - _MAX_LISTED
-        logging.getLogger("askee").warning(
-            "Tasks looked in vain for %s%s. Whether you have such a file and did not send it was not "
-            "checked. To check that, repeat the command or script that sent the job",
-            ", ".join(map(repr, list(unchecked)[:_MAX_LISTED])),
-            f" and {more} more" if more > 0 else "",
-        )
-    return bool(unchecked)

@@ -22,7 +22,7 @@ import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, cast
 
 from .._agent import Agent, older_agent
 from .._errors import AskeeError, with_keywords
@@ -219,7 +219,8 @@ class Submitter:
         key = hashlib.sha256(text.encode()).hexdigest()
         # A later campaign inherits the job's priority, which may have changed since.
         options = {name: value for name, value in self._options.items() if not job or name != "priority"}
-        labels = _without_none({"id": job, "owner": find_owner()})
+        own_labels = cast(Mapping[str, object], fields.get("job", {}))
+        labels = _without_none({**own_labels, "id": job, "owner": find_owner()})
         body = {**fields, "options": options, "job": labels, "idempotencyKey": key}
         submitted: Submission = self._post("/v1/runs", body)
         submitted["idempotencyKey"] = key

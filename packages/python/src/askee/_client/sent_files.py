@@ -54,6 +54,23 @@ class UnsentPaths:
             self._sent, self._withheld = code
             self._key = uuid.uuid4().hex
 
+    def describe_sender(self, item_files: Iterable[Path] = ()) -> dict[str, object]:
+        """Returns the label with which a later reader judges the results that this process does not read."""
+        job = self._job
+        tops = {path.partition("/")[0].removesuffix(".py") for path in self._sent}
+        own = {top for top in tops if os.path.isdir(os.path.join(str(job["folder"]), top))}
+        return {
+            **{name: job[name] for name in ("root", "folder", "absent")},
+            "type": "program" if job["isProgram"] else "function",
+            "isFromPython": True,
+            "files": job["named"],
+            "variables": list(os.environ),
+            "modules": [name for name in sys.modules.copy() if name.partition(".")[0] in tops],
+            "sent": [path for path in self._sent if path.partition("/")[0] in own],
+            "withheld": list(self._withheld),
+            "itemFolders": _list_folders(item_files),
+        }
+
     def check(self, result: Result, input_name: str | None = None) -> Result:
         """
         Rejects a result whose task lacked something. If it has failed anyway, its error gets the explanation.
@@ -88,13 +105,18 @@ class UnsentPaths:
             "input": os.path.abspath(result.input) if has_input_file else None,
             "own": [] if input_name is None else [input_name],
             "created": list(result.files),
-            "itemFolders": [(item_path(file).rpartition("/")[0], str(file.parent)) for file in item_files],
+            "itemFolders": _list_folders(item_files),
         }
         answer = ask("paths", **question)
         if answer is None:
             job = {**self._job, "sent": list(self._sent), "withheld": list(self._withheld)}
             answer = ask("paths", job=job, **question)
         return f"{self._subject} {answer['explanation']}" if answer else None
+
+
+def _list_folders(files: Iterable[Path]) -> list[tuple[str, str]]:
+    """Returns the folders of the items' files, in a task and here."""
+    return list({(item_path(file).rpartition("/")[0], str(file.parent)) for file in files})
 
 
 def _describe_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, object]:

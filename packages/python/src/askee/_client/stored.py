@@ -20,8 +20,9 @@ from .answers import MissingClass, count_answers, has_answers, read_answers
 from .api import FoundCampaign, FoundJob, JobLabels
 from .comparison.difference_label import create_error
 from .positions import Positions, parse_positions
+from .record import run_subcommand
 from .recorded import point_to_plain_values, read_record
-from .rejections import apply_stored_rejection, warn_about_unchecked, with_origins
+from .rejections import apply_stored_rejection, with_origins
 from .remote import select_socket
 
 
@@ -90,13 +91,16 @@ def _read_job(agent: Agent, found: FoundJob, classes: Iterable[type]) -> StoredR
         if is_used and (difference := campaign["job"].get("difference")):
             raise create_error(difference, is_stored=True)
     tasks = [task for campaign in campaigns for task in _read_tasks(agent, campaign)]
+    if any(campaign["job"].get("unchecked") for campaign in campaigns):
+        run_subcommand("results", ["--only-check", f"--control={agent.control}"], campaigns[0]["id"])
+        tasks = [task for campaign in campaigns for task in _read_tasks(agent, campaign)]
     places = {name: place for place, name in enumerate(found["order"])}
     # Only the tasks of `askee run` move, so a later campaign's item still replaces an earlier one.
     tasks.sort(key=lambda task: places[task[0]] if "outputDir" in task[2] else 0)
-    ordered, has_warnings = _collect(tasks, classes)
+    ordered = _collect(tasks, classes)
     # The results are worth having without their figures.
     with contextlib.suppress(AskeeError):
-        ordered.confidence = fetch_confidence(agent, campaigns[0]["id"], ordered, has_warnings)
+        ordered.confidence = fetch_confidence(agent, campaigns[0]["id"], ordered)
     return ordered
 
 
@@ -104,39 +108,25 @@ def _read_record(
     path: str | os.PathLike[str], job_error: AskeeError | None, classes: Iterable[type]
 ) -> StoredResults:
     tasks, items = read_record(path, job_error)
-    ordered, _ = _collect(tasks, classes)
+    ordered = _collect(tasks, classes)
     return StoredResults(
         replace(point_to_plain_values(one), input=items.get(one.index, one.input)) for one in ordered
     )
 
 
-def _collect(
-    tasks: Iterable[tuple[str, Result, JobLabels]], classes: Iterable[type]
-) -> tuple[StoredResults, bool]:
-    """
-    Returns the results, and whether it has warned that they may be wrong.
-
-    :param tasks: each task's name and result, with its campaign's labels. The oldest campaign is first
-    """
+def _collect(tasks: Iterable[tuple[str, Result, JobLabels]], classes: Iterable[type]) -> StoredResults:
+    """:param tasks: each task's name and result, with its campaign's labels. The oldest campaign is first"""
     known_classes = _ClassesByName(classes)
     # The results of a later campaign replace those of an earlier one.
     by_position: dict[int, Result] = {}
     by_name: dict[str, Result] = {}
-    labels_by_key: dict[int | str, JobLabels] = {}
     for name, task, labels in tasks:
         positions = _find_positions(name, task, labels)
         if positions is None:
             by_name[name] = apply_stored_rejection(_as_named_result(name, task, labels))
-            labels_by_key[name] = labels
         else:
-            items = _read_items(task, positions, known_classes)
-            by_position.update(items)
-            labels_by_key.update(dict.fromkeys(items, labels))
-    has_warnings = warn_about_unchecked(
-        (by_name[key] if isinstance(key, str) else by_position[key], labels)
-        for key, labels in labels_by_key.items()
-    )
-    return _put_in_order(by_position, by_name.values()), has_warnings
+            by_position.update(_read_items(task, positions, known_classes))
+    return _put_in_order(by_position, by_name.values())
 
 
 def _read_tasks(agent: Agent, found: FoundCampaign) -> Iterator[tuple[str, Result, JobLabels]]:

@@ -125,7 +125,8 @@ class Tasks:
         fields, tasks = self._upload(contents, campaigns.submitter, refresh)
         work = [self._identify_program(contents), [batch.parcel.digest for batch in contents.batches]]
         positions = [[item.index for item in batch.items] for batch in contents.batches]
-        return campaigns.submit(work, fields, list(zip(positions, tasks)))
+        labels = {"unchecked": self.job.unsent_paths.describe_sender(self.shipment.item_files)}
+        return campaigns.submit(work, {**fields, "job": labels}, list(zip(positions, tasks)))
 
     def _upload(
         self, contents: _Contents, submitter: Submitter, refresh: bool

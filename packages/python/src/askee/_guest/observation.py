@@ -165,7 +165,7 @@ class Observer:
             for path, owner in (lasting.missed | current.missed).items()
             if (owner is None or is_own(owner)) and self._absolute(path) not in made_folders
         ]
-        # Outputs that the code has tested for must not crowd out the paths that it still lacks.
+        # A message names only the first paths, so those that the code still lacks come before its outputs.
         missed.sort(key=lambda path: exists(self._absolute(path)))
         variables = dict.fromkeys(
             f"{importing}={name}" if importing else name

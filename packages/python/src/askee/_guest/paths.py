@@ -10,9 +10,7 @@ from __future__ import annotations
 import os
 
 #: The limit of a report, for the missed paths and for the listed folders.
-MAX_PATHS = 100
-#: More misses are recorded than reported, because most may be folders or outputs that the code then creates.
-_MAX_RECORDED_MISSES = 10_000
+MAX_PATHS = 10_000
 #: Joins a listed folder and the pattern of a glob, as in `data//*.csv`. No normalized path has it inside.
 PATTERN_SEPARATOR = "//"
 #: The folder of a function's code, within the task's folder.
@@ -31,6 +29,8 @@ class PathLog:
         self.missed: dict[str, str | None] = {}
         #: An ordered set.
         self.listed: dict[str, None] = {}
+        #: Those of the listings that have a pattern.
+        self._globs: set[str] = set()
         #: Absolute paths that the code has created as folders.
         self.made_folders: set[str] = set()
         #: Absolute paths that the code has removed or tried to remove, so that no computer has them anymore.
@@ -39,12 +39,15 @@ class PathLog:
         self.touched: set[str] = set()
 
     def add_miss(self, path: str, owner: str | None) -> None:
-        if len(self.missed) < _MAX_RECORDED_MISSES:
+        if len(self.missed) < MAX_PATHS:
             self.missed[path] = owner
 
     def add_listing(self, folder: str, pattern: str) -> None:
         if len(self.listed) < MAX_PATHS:
-            self.listed[f"{folder}{PATTERN_SEPARATOR}{pattern}" if pattern else folder] = None
+            listing = f"{folder}{PATTERN_SEPARATOR}{pattern}" if pattern else folder
+            self.listed[listing] = None
+            if pattern:
+                self._globs.add(listing)
 
     def end_upward_search(self, found: str) -> None:
         """Forgets that `/.askee/.env` was missed just before `/.env` was found: both stand for one file."""
@@ -63,13 +66,14 @@ class PathLog:
     def would_have_listed(self, path: str) -> bool:
         """Whether an earlier listing would have shown the path, had it existed."""
         parent = os.path.dirname(path) or os.curdir
-        return parent in self.listed or any(_matches_glob(path, listing) for listing in self.listed)
+        return parent in self.listed or any(_matches_glob(path, listing) for listing in self._globs)
 
 
 def limit_report(missed: list[str], listed: dict[str, None]) -> tuple[list[str], list[str]]:
     """Returns the first paths of each kind. A folder that is reported as missed needs no listing."""
     first_missed = missed[:MAX_PATHS]
-    existing = [one for one in listed if one.partition(PATTERN_SEPARATOR)[0] not in first_missed]
+    reported = set(first_missed)
+    existing = [one for one in listed if one.partition(PATTERN_SEPARATOR)[0] not in reported]
     return first_missed, existing[:MAX_PATHS]
 
 
