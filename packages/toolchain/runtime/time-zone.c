@@ -11,8 +11,6 @@
 #define HOUR 3600
 #define DAY (24 * HOUR)
 
-char *__real_getenv(const char *);
-
 WEAK char *tzname[2] = {"UTC", "UTC"};
 WEAK long timezone;
 WEAK int daylight;
@@ -109,10 +107,10 @@ static _Noreturn void fail(const char *name) {
 static void load_zone(void) {
   static char *sent_name, *sent_words;
   if (!sent_name) {
-    sent_words = strdup(__real_getenv("ASKEE_ZONE") ?: "UTC");
+    sent_words = strdup(getenv("ASKEE_ZONE") ?: "UTC");
     sent_name = strsep(&sent_words, " ");
   }
-  char *name = __real_getenv("TZ") ?: sent_name;
+  char *name = getenv("TZ") ?: sent_name;
   if (zone.name && !strcmp(name, zone.name)) return;
   free(zone.transitions);
   free(zone.types);
@@ -160,7 +158,9 @@ static struct type *type_at(time_t time) {
   }
   struct tm date;
   if (!zone.rule[1].name || !gmtime_r(&time, &date)) return zone.rule;
-  time_t start = time_of_change(1, date.tm_year), end = time_of_change(0, date.tm_year);
+  // glibc applies no rule before 1970.
+  int year = date.tm_year < 70 ? 70 : date.tm_year;
+  time_t start = time_of_change(1, year), end = time_of_change(0, year);
   return zone.rule + (start <= end ? start <= time && time < end : time < end || start <= time);
 }
 

@@ -8,7 +8,7 @@
 #define REPORT_VARIABLE (1 << 29)
 
 /** The runtime libraries read these. A task has its own locale, time zone and temporary folder. */
-static const char *const LIBRARY_PREFIXES[] = {"LC_", "FORT_"};
+static const char *const LIBRARY_PREFIXES[] = {"ASKEE_", "LC_", "FORT_"};
 static const char *const LIBRARY_NAMES[] = {
   "LANG", "LANGUAGE", "NLSPATH", "MSGVERB", "TZ", "TMPDIR", "TMP", "TEMP", "TEMPDIR", "NO_STOP_MESSAGE", "DEFAULT_UTF8",
 };

@@ -87,3 +87,10 @@ it('WSM-6 memory maps are whole pages, C11 threads work, and what cannot work fa
   expect(names?.split(', ').sort()).toEqual(['getpass', 'pipe2', 'posix_spawnattr_init'])
   expect(askee('run', 'libc.wasm', '--local', '--files', 'data').stderr).toMatch(/^[\w.]+: checked 1$/m)
 })
+
+it('WSM-12 a program that calls nothing but localtime has the time zone', () => {
+  const main = 'int main(void) { return localtime(&(time_t){0})->tm_hour != 9; }'
+  writeFileSync(join(cwd, 'zone.c'), `#include <time.h>\n${main}`)
+  askee('cc', 'zone.c', '-o', 'zone.wasm')
+  askee('run', 'zone.wasm', '--local', '--env', 'TZ=Asia/Tokyo')
+})
