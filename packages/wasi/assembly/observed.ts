@@ -11,9 +11,10 @@ import {
   path_remove_directory as removeDirectory, path_rename as renamePath, path_unlink_file as unlinkFile,
 } from './paths'
 import {
-  enableReport, findings, reportDate, reportListed, reportMade, reportMissed, reportRemoved, reportTouched, reportVariable,
+  enableReport, findings, reportCreated, reportDate, reportListed, reportMade, reportMissed, reportRemoved, reportTouched,
+  reportVariable,
 } from './report'
-import { resolvePathOrFail, SLASH } from './resolve'
+import { resolvedParent, resolvePathOrFail, SLASH } from './resolve'
 
 export * from './adapter'
 
@@ -43,7 +44,10 @@ export function fd_readdir(fd: i32, buffer: u32, length: u32, cookie: u64, resul
 
 export function path_create_directory(from: i32, path: u32, length: u32): i32 {
   const error = createDirectory(from, path, length)
-  if (error == OK) reportMade(getInode(from), path, length, false)
+  if (error == OK) {
+    reportMade(getInode(from), path, length, false)
+    reportCreated(getInode(from), path, length, resolvedParent)
+  }
   // Rust creates the folders above a path only after such a failure.
   return observeFolder(error, from, path, length, false)
 }
@@ -90,10 +94,12 @@ export function path_link(from: i32, lookup: i32, path: u32, length: u32, to: i3
 }
 
 export function path_rename(from: i32, path: u32, length: u32, to: i32, newPath: u32, newLength: u32): i32 {
+  const isNew = resolvePathOrFail(to, newPath, newLength, false) == NOENT
   const error = renamePath(from, path, length, to, newPath, newLength)
   if (error == OK) {
     reportRemoved(getInode(from), path, length)
     if (hasProbed) reportMade(getInode(to), newPath, newLength, true)
+    if (isNew) reportCreated(getInode(to), newPath, newLength, resolvedParent)
   }
   if (error == NOENT) observeLookup(resolvePathOrFail(from, path, length, false), from, path, length)
   return observeFolder(error, to, newPath, newLength)
@@ -123,8 +129,9 @@ export function path_open(
   if (error != OK) return observeFolder(error, from, path, length)
   const inode = getInode(load<i32>(result))
   // A shared file gets its inode when it is first looked up.
-  const isNew = inodeNumber(inode) > before && inodeSource(inode) == IN_MEMORY
-  if (!isNew || (how & (O_TRUNCATE | O_EXCLUSIVE)) == O_TRUNCATE) return OK
+  if (inodeNumber(inode) <= before || inodeSource(inode) != IN_MEMORY) return OK
+  reportCreated(getInode(from), path, length, resolvedParent)
+  if ((how & (O_TRUNCATE | O_EXCLUSIVE)) == O_TRUNCATE) return OK
   const isOnlyWritten = (rights & RIGHT_READ) == 0 && (flags & FLAG_APPEND) == 0 && (how & O_EXCLUSIVE) == 0
   if (isOnlyWritten) reportTouched(getInode(from), path, length, inode)
   else reportMissed(getInode(from), path, length)

@@ -73,7 +73,7 @@ export function reportMissed(directory: u32, path: u32, length: u32, isFinal: bo
 }
 
 export function reportListed(directory: u32, path: u32, length: u32): void {
-  reportOnce(recordPath(directory, path, length), LISTED, IS_LISTED)
+  reportOnce(recordPath(directory, path, length, true), LISTED, IS_LISTED)
 }
 
 export function reportVariable(name: u32, length: u32, isRemoved: bool): void {
@@ -87,6 +87,12 @@ export function reportVariable(name: u32, length: u32, isRemoved: bool): void {
 /** The program has created a file as `touch` does. The path is missed only if it reads that file while it is empty. */
 export function reportTouched(directory: u32, path: u32, length: u32, inode: u32): void {
   if (isEnabled) setField(inode, TOUCHED_RECORD, recordPath(directory, path, length))
+}
+
+/** The program has created a path in a directory. If it has listed that before, the researcher's file would have appeared. */
+export function reportCreated(directory: u32, path: u32, length: u32, parent: u32): void {
+  const record = findings == 0 ? 0 : recordPath(parent, 0, 0)
+  if (record != 0 && (getField(record, ENTRY_FLAGS) & IS_LISTED) != 0) reportMissed(directory, path, length, true)
 }
 
 /** After a removal, the researcher's computer would lack the path too. */
@@ -120,15 +126,19 @@ function reportOnce(record: u32, kind: u64, flag: u32): void {
   writeFinding(kind, record)
 }
 
-/** Returns the record of a path that starts at a directory, or 0 if it cannot be reported. */
-function recordPath(directory: u32, path: u32, length: u32): u32 {
+/**
+ * Returns the record of a path that starts at a directory, or 0 if it cannot be reported.
+ * @param isListed whether the record's name ends in a slash, as it always does for an empty path
+ */
+function recordPath(directory: u32, path: u32, length: u32, isListed: bool = false): u32 {
   if (!isEnabled) return 0
   while (length > 0 && load<u8>(path + length - 1) == SLASH) length--
   let total = length + 1
   for (let at = directory; entryInParent(at) != 0; at = parentDirectory(at))
     total += getField(entryInParent(at), ENTRY_NAME_LENGTH) + 1
-  if (total > MAX_PATH_BYTES) return 0
+  if (total + <u32>isListed > MAX_PATH_BYTES) return 0
   memory.copy(copyDirectoryPath(directory), path, length)
+  if (isListed && length > 0) store<u8>(heapBase + nameBuffer + total++, SLASH)
   setName(heapBase + nameBuffer, total)
   return recordName()
 }

@@ -193,6 +193,7 @@ describe.skipIf(program === undefined)('an observed program', () => {
     ['lstat c put d rename d c', { missed: ['/c'] }],
     ['remove ref/a cat ref/a remove b cat b put c rename c d cat c', undefined],
     ['ls ref ls .', { listed: ['/ref/', '/'] }],
+    ['put b ls ref put c put ref/a put ref/b', { listed: ['/ref/'], missed: ['/ref/b'] }],
     ['date date', { readDate: 'yes' }],
   ] as const)('WSM-12 reports the findings of "%s", and changes no output', async ([command, expected]) => {
     const { report, fuel: _, ...observed } = await run(command, input, undefined, true)
