@@ -28,6 +28,16 @@ const KNOWN: readonly (readonly [statements: Statement[], outcome: string])[] = 
   [[['create', 'kept~'], ['open', 'new', 'sequential', 'formatted', '', 'asis'], ['finish']], '[kept~]'],
 ]
 
+/** Statements for which gfortran departs from the standard or from itself. */
+const GFORTRAN_FAULTS = [
+  // It accepts a complex number without its closing parenthesis.
+  /^namelist\|.*\(1,2,/,
+  // It refuses an exponent without digits at the end of an internal file, but not in an external one.
+  /^parse\|.*e- +\|$/,
+  // It drops the sign that SP demands, to fit Inf into three characters.
+  /^format\|.*\(sp,.*[a-z]3\.\d.*Inf/,
+]
+
 it.runIf(hasFlang && hasGfortran)(
   'WSM-12 a Fortran task reads and writes what gfortran’s program does',
   () => {
@@ -37,7 +47,9 @@ it.runIf(hasFlang && hasGfortran)(
     const cases = [
       ...KNOWN.map(([statements]) => statements),
       ...FAMILIES.flatMap((family) => Array.from({ length: CASES_PER_FAMILY }, () => generator[family]())),
-    ].map((statements) => statements.map(encodeStatement))
+    ]
+      .map((statements) => statements.map(encodeStatement))
+      .filter((lines) => !lines.some((line) => GFORTRAN_FAULTS.some((fault) => fault.test(line))))
     const input = `${cases.flat().join('\n')}\n`
     const native = join(cwd, 'native')
     mkdirSync(native)
