@@ -20,8 +20,8 @@ import { ASKEE_BIN_PATH } from '../../fixtures/askee.ts'
 import { parseSeeds } from '../python/differential/draw.ts'
 import { ACCEPTED_EXIT_CODE, drawScenario, type Scenario } from './differential/scenario.ts'
 
-/** The last five have found faults. */
-const CI_SEEDS = '1,7,34,40,67,88'
+/** The last six have found faults. */
+const CI_SEEDS = '1,7,34,40,67,88,167'
 const SEEDS = parseSeeds(process.env.ASKEE_SEEDS ?? chooseCaseCount(CI_SEEDS, '1-200'))
 const INTERPRETER = join(import.meta.dirname, 'differential/interpreter.cpp')
 /** Matches the values that differ between runs. */

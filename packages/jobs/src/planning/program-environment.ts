@@ -6,7 +6,7 @@ type Variables = Readonly<Record<string, string>>
 /** Returns all variables of a task, given the researcher's time zone and the variables that the job sets. */
 export type EnvironmentCompleter = (zone: string, env?: Variables) => Variables
 
-/** A program of `askee cc` contains this name if it computes local times. */
+/** A program of `askee cc` contains this name if it can compute or format local times. */
 const ZONE_VARIABLE = 'ASKEE_ZONE'
 
 /** Python has its own database of zones. */
