@@ -89,7 +89,7 @@ describe.skipIf(process.platform === 'win32')('a run and a later fetch', () => {
     agent.isStalled = true
     await expect(run()).rejects.toThrow('interrupted')
     agent.isStalled = false
-    Object.assign(agent.requests[0]?.job?.unchecked ?? {}, { root: at('elsewhere') })
+    Object.assign(agent.requests[0]?.job?.unchecked ?? {}, { inode: 1 })
     await expect(fetch('--output-dir', at('o'))).rejects.toMatchObject({ code: 'job/unchecked' })
     expect(existsSync(at('o/output.out'))).toBe(false)
   })

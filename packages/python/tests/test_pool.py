@@ -233,19 +233,43 @@ class Isolation(unittest.TestCase):
                 (lambda rng: rng.random(), [random.Random()] * 2),
                 (lambda _: model.rng.random(), [0, 1]),
                 (lambda rng: rng.random(), [random.Random(1), random.Random(1)]),
+                (lambda seed: model.rng.seed(seed) or model.rng.random(), [0, 1]),
             ]
             for function, items in jobs:
                 print(["same numbers" in (one.error or "") for one in askee.map(function, items, local=True)])
+            with askee.Executor(local=True) as executor:
+                futures = [executor.submit(lambda rng: rng.random(), model.rng) for _ in range(2)]
+            print(sorted("same numbers" in str(one.exception()) for one in futures))
         """
-        self.assertEqual(run(script), ["[False, True]", "[False, True]", "[False, False]"])
+        repeated, distinct = "[False, True]", "[False, False]"
+        self.assertEqual(run(script), [repeated, repeated, distinct, distinct, repeated])
+
+    def test_a_map_advances_the_generators_of_its_items(self):
+        script = """
+            def draw_rounds():
+                walkers = [random.Random(seed) for seed in range(2)]
+                return [unchecked(lambda rng: rng.random(), walkers).values() for _ in range(3)]
+
+            rounds = draw_rounds()
+            print(len({one for values in rounds for one in values}), rounds == draw_rounds())
+        """
+        self.assertEqual(run(script), ["6 True"])
+
+    def test_rounds_with_other_keys_draw_other_numbers(self):
+        script = """
+            rng = random.Random(1)
+            rounds = [unchecked(lambda _: rng.random(), [0], idempotency_key=key).values() for key in "aba"]
+            print(rounds[0] != rounds[1], rounds[0] == rounds[2])
+        """
+        self.assertEqual(run(script), ["True True"])
 
     def test_without_a_comparison_a_generator_that_several_items_receive_causes_a_warning(self):
         script = """
             separate = [random.Random(1), random.Random(2)]
             shared = [random.Random(1)] * 2
-            for generators in (separate, shared):
+            for generators, seed in ((separate, 2), (shared, 1)):
                 values = unchecked(lambda rng: rng.random(), generators).values()
-                is_first_number = values[1] == generators[1].random()
+                is_first_number = values[1] == random.Random(seed).random()
                 print(f"first number: {is_first_number}, warnings: {len(warned)}")
         """
         self.assertEqual(run(script), ["first number: True, warnings: 0", "first number: True, warnings: 1"])

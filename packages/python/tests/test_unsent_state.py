@@ -51,6 +51,18 @@ class Variables(unittest.TestCase):
         self.assertRegex(copied, "^the function listed or copied os.environ")
         self.assertEqual([listed, *others], [copied, "None", "[False]"])
 
+    def test_a_call_fails_if_it_uses_the_default_of_a_variable_that_it_changes(self):
+        script = """
+            os.environ["LIMIT"] = "5"
+            def configure(_):
+                os.environ.setdefault("LIMIT", "1")
+                os.environ.pop("LIMIT", None)
+            attempt(lambda _: os.environ.setdefault("LIMIT", "1"))
+            attempt(lambda _: os.environ.pop("LIMIT", "1"))
+            attempt(configure)
+        """
+        self.assertEqual(["variable LIMIT" in line for line in run(script)], [True, True, False])
+
 
 class Identities(unittest.TestCase):
     def test_a_library_s_sentinel_keeps_its_identity_or_is_refused(self):

@@ -18,6 +18,15 @@ const senderSchema = z.object({
   /** The working directory, and the folder of the script. */
   root: pathSchema,
   folder: pathSchema,
+  /** The low 32 bits of the working directory's inode, which distinguish it from another computer's. */
+  inode: z.int(),
+  /** The script and its local modules, by their paths in a task and on the sender's computer. */
+  code: z
+    .array(z.object({ path: pathSchema, source: pathSchema, size: z.number() }))
+    .max(1_000_000)
+    .optional(),
+  /** Set if the tasks' standard input is empty because a pipe was not sent. */
+  hasUnreadPipe: z.literal(true).optional(),
   /** The options of these names. */
   files: pathsSchema,
   absoluteFiles: pathsSchema.optional(),

@@ -75,6 +75,8 @@ export class CommonFiles {
   readonly inline: readonly ProgramFile[]
   /** The user's files, without duplicates. */
   readonly files: readonly MountedFile[]
+  /** Those that are the script or its local modules. */
+  readonly code: readonly MountedFile[]
   /** The user's files, at every path that they have in a task. */
   readonly mounted: readonly MountedFile[]
   /** The modification time of each of the user's files, by its path in a task. Code has none, and nor have Askee's own files. */
@@ -130,6 +132,7 @@ export class CommonFiles {
     { root, emit }: JobContext,
   ) {
     this.wording = wordingOf(init)
+    this.code = init.code ?? []
     this.findNamesake = createNamesakeFinder(init.inputs ?? [], root)
     this.isWithheld = (source) => privateFiles.isWithheld(source)
     this.skips = createSkipFilter(init, this.isWithheld)

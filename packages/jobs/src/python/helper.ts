@@ -11,6 +11,7 @@ import { formatNotice, type JobContext, type JobEvent } from '../events.ts'
 import { CommonFiles } from '../inputs/common-files.ts'
 import { withholdFromPackages } from '../inputs/private-files.ts'
 import { FUNCTION_WORDING } from '../inputs/wording.ts'
+import { findTimeZone } from '../planning/time-zone.ts'
 import { UnsentPaths } from '../results/unsent-paths.ts'
 import { listUnreachablePackages } from './packages.ts'
 import { describeRuntime, findRuntime } from './runtime.ts'
@@ -35,6 +36,7 @@ const jobSchema = filesSchema.extend({
 
 const questionSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('runtime'), root: text, path: text.nullable() }),
+  z.object({ type: z.literal('zone') }),
   filesSchema.extend({ type: z.literal('files') }),
   z.object({ type: z.literal('packages'), files: pairs, named: texts }),
   /** The answer is null if `job` is needed. Otherwise it has the `explanation`, if there is one. */
@@ -118,6 +120,8 @@ class PythonHelper {
     switch (question.type) {
       case 'runtime':
         return this.#describeRuntime(question.path ?? undefined)
+      case 'zone':
+        return findTimeZone()
       case 'files':
         return listFiles(question)
       case 'packages':

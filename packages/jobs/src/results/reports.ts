@@ -1,6 +1,8 @@
 /** Judges the reports of a job's tasks: docs/internals/execution.md, "What a task reports". */
+import { statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import type { SenderView } from '@askee/client'
+import { orUndefined } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import type { ProgramOutput, TaskReport } from '@askee/wasi'
 import { type JobNotice, note } from '../events.ts'
@@ -12,13 +14,18 @@ import { selectSetVariables, UnsentPaths } from './unsent-paths.ts'
 /** How many different paths are named. */
 const MAX_LISTED = 10
 
-const UNREAD_PIPE =
+export const UNREAD_PIPE =
   'read its standard input, but a pipe is not sent, because it may never end. To send it, add --each /dev/stdin. For an empty input, add </dev/null'
 
 export interface Observation {
   readonly report?: TaskReport | undefined
   /** The paths of the files that the task created. */
   readonly created: readonly string[]
+}
+
+/** Returns the `inode` of a sender's label, or undefined if there is no such folder. */
+export function findInode(folder: string): number | undefined {
+  return orUndefined(() => Number(BigInt.asUintN(32, statSync(folder, { bigint: true }).ino)))
 }
 
 export function observe({ report, files }: ProgramOutput): Observation {
@@ -81,12 +88,15 @@ export class TaskReports {
 
   /** Returns the label with which a later reader judges the reports that this run does not see. */
   describeSender(): SenderView | undefined {
-    const { context, options, program, source } = this.#job
+    const { context, options, program, source, invocation, definitions } = this.#job
     if (options.isStaging) return undefined
     return {
       type: source.isInterpreter ? 'script' : 'program',
       root: resolve(context.root),
       folder: dirname(resolve(program)),
+      inode: findInode(context.root) ?? 0,
+      code: invocation.common.code.map(({ path, source, size }) => ({ path, source, size })),
+      ...(definitions[0]?.input.isUnreadPipe && { hasUnreadPipe: true }),
       files: [...(options.files ?? [])],
       absoluteFiles: options.absoluteFiles?.slice(),
       absent: [...(options.absent ?? [])],

@@ -16,7 +16,7 @@ import { readCallObservations } from '../python/answers.ts'
 import type { StoredPart } from './archive.ts'
 import { withOutcome } from './fetch.ts'
 import { describeFailure, ignoreAcceptedExitCode } from './outputs.ts'
-import { type Observation, observe } from './reports.ts'
+import { findInode, type Observation, observe, UNREAD_PIPE } from './reports.ts'
 import { selectSetVariables, UnsentPaths } from './unsent-paths.ts'
 
 type Campaign = Pick<CampaignSummaryView, 'id' | 'job'>
@@ -116,7 +116,7 @@ class LateCheck {
       itemFolders: new Map(sender.itemFolders),
     }
     const rejections = findings.flatMap(({ report, created, ...place }): RejectionView[] => {
-      const reason = paths.judge(report, { ...files, created })
+      const reason = report.readEmptyInput ? UNREAD_PIPE : paths.judge(report, { ...files, created })
       return reason === undefined ? [] : [{ ...place, reason }]
     })
     if (rejections.length > 0)
@@ -131,7 +131,7 @@ class LateCheck {
 
 async function prepare(host: Host, campaign: Campaign, sender: SenderView) {
   const { root, type, folder, files, absoluteFiles, sent = [], withheld = [], absent } = sender
-  if (!existsSync(root)) throw createUncheckedError(campaign, sender)
+  if (findInode(root) !== sender.inode) throw createUncheckedError(campaign, sender)
   const { outputDir } = campaign.job ?? {}
   const isFunction = sender.isFromPython === true
   // The files were checked when they were sent, and some may have been deleted since.
@@ -140,6 +140,7 @@ async function prepare(host: Host, campaign: Campaign, sender: SenderView) {
   const init = {
     names: files.filter(isPresent),
     absolute: absoluteFiles?.filter(isPresent),
+    code: sender.code?.filter(({ source }) => existsSync(source)) ?? [],
     outputDir,
     isFunction,
     hasBaseNames: isFunction && type === 'program',
@@ -153,7 +154,7 @@ async function prepare(host: Host, campaign: Campaign, sender: SenderView) {
 /** Returns what a successful task, or each of its successful calls, may have lacked. */
 async function readFindings(
   { job }: Campaign,
-  { type, variables, modules = [] }: SenderView,
+  { type, variables, modules = [], hasUnreadPipe }: SenderView,
   output: OutputChunks,
   trap: string | null,
 ): Promise<Finding[]> {
@@ -172,13 +173,14 @@ async function readFindings(
     if (['wasi/output', 'control/not-found'].includes(errorCode(error) ?? '')) return []
     throw error
   }
-  return observations.flatMap(
+  return observations.flatMap<Finding>(
     ({ report: { missed = [], listed = [], moved = [], ...others } = {}, ...rest }) => {
       // What a loaded module has read during its import, as in `config=NAME`, arrives in a task among its values.
       const names = (others.variables ?? []).flatMap((reading) => {
         const [name = '', module = ''] = reading.split('=').reverse()
         return modules.includes(module) ? [] : [name]
       })
+      if (hasUnreadPipe && others.readEmptyInput) return [{ ...rest, report: { readEmptyInput: true } }]
       const report = { missed, listed, moved, variables: selectSetVariables(names, variables) }
       return Object.values(report).some(({ length }) => length > 0) ? [{ ...rest, report }] : []
     },
@@ -189,6 +191,6 @@ function createUncheckedError({ id, job }: Campaign, { root }: SenderView): Aske
   const command = `askee results ${(job?.id ?? id).slice(0, 12)}`
   return new AskeeError(
     'job/unchecked',
-    `tasks have looked for files or variables, and only the computer that sent the job from ${escapeTerminalText(root)} can check whether they lacked any. Let the command or script there finish, or run there: ${command}`,
+    `tasks have looked for files or variables, and only the computer that sent the job from ${escapeTerminalText(root)} can check whether they lacked any. Let the command or script there finish, or run there: ${command}. If that folder has moved, repeat the command or script in its new place`,
   )
 }

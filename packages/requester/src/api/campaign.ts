@@ -74,6 +74,7 @@ interface Sender {
   readonly type: 'program' | 'script' | 'function'
   readonly root: string
   readonly folder: string
+  readonly inode: number
   readonly files: string[]
   readonly absent: string[]
   readonly variables: string[]

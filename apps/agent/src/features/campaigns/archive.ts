@@ -81,6 +81,7 @@ export async function previewResult(
 ): Promise<ResultPreviewView> {
   const part = await readPart(requester, id)
   const names = new Map(part.names.entries().filter(([one]) => one === index))
+  await (await import('@askee/jobs')).assertChecked({ ...part, names })
   const all = (await Array.fromAsync(listFiles([{ ...part, names }]))).slice(0, -1)
   const files = await Array.fromAsync(all.slice(0, MAX_PREVIEW_FILES), async (file) => {
     const head = await readHead(file)

@@ -192,7 +192,7 @@ class Calls:
         is_comparable = self._campaigns is None or result.index not in self._campaigns.incomparable
         if self._sample is not None:
             result = self._sample.check(result, is_comparable and not is_rejected)
-        return result if is_rejected else self._job.check_streams(result, self._shipment)
+        return result if is_rejected else self._job.generators.check(result)
 
     def _review_earlier_difference(self) -> None:
         """A difference that an earlier run has found stands, unless it is accepted or a comparison agrees."""

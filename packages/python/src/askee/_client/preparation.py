@@ -89,7 +89,7 @@ def prepare(
     shipment.spread_start_times(items[-1].index - items[0].index + 1)
     code, variables = shipment.identify(items[0].call)
     history = history_of(code)
-    shipment.generator_round = job.find_generator_round(shipment, variables)
+    shipment.generator_round = job.generators.find_round(shipment, variables)
 
     spread_size = choose_batch_size(len(items), job.options, submitter)
     size = spread_size
@@ -108,6 +108,7 @@ def prepare(
     arguments = [_list_arguments(item) for item in items]
     # These steps need the packed batches, because pickling is what finds the modules and the items' files.
     shipment.modules.announce()
+    job.generators.note_sent(shipment)
     job.unsent_paths.add_code(shipment.modules.files, shipment.modules.withheld.paths)
     shipment.modules.check_files([*map(str, shipment.item_files), *files])
 

@@ -20,6 +20,7 @@ from .._errors import AskeeError, escape_controls
 from .._inputs import Input, read_common, read_file, read_input, same_name_error
 from .._shipping.files import modification_times, order_by_time, state_of
 from .group_campaigns import GroupCampaigns
+from .helper import ask
 from .positions import Positions
 from .progress import Progress
 from .rejections import mark_checked, store_rejections
@@ -50,6 +51,9 @@ class ProgramResults(Campaign):
         self._common_times = modification_times({Path(one).name: local_path(one) for one in options.files})
         #: A submission that is repeated must have the same inputs.
         self._date = time.time() * 1000
+        is_remote = options.host or os.environ.get("ASKEE_HOST")
+        #: None stands for the agent's time zone.
+        self._zone: str | None = os.environ.get("TZ") or (ask("zone") if is_remote else None)
         self._words = words
         self._placeholder = placeholder
         _check_count(len(inputs), submitter.plan["maxTasks"])
@@ -89,7 +93,8 @@ class ProgramResults(Campaign):
             for position, one in enumerate(self._inputs)
         }
         common = [(path, state_of(content)) for path, content in self._common.items()]
-        context = digest_of(state_of(self._module), self._name, self._words, self._placeholder, common)
+        command = self._name, self._words, self._placeholder
+        context = digest_of(state_of(self._module), command, common, self._zone)
         return Group(digests, context, sources=sources)
 
     def _file_name(self, given: Input) -> str | None:
@@ -133,8 +138,8 @@ class ProgramResults(Campaign):
         tasks = [self._describe_task(submitter, self._inputs[position]) for position in positions]
         program = submitter.upload(self._module)
         times: dict[str, object] = {"date": self._date, "modified": self._common_times}
-        if zone := os.environ.get("TZ"):
-            times["zone"] = zone
+        if self._zone:
+            times["zone"] = self._zone
         return {"program": program, "args": [self._name, *self._words], "files": files, **times}, tasks
 
     def _describe_task(self, submitter: Submitter, given: Input) -> dict[str, object]:

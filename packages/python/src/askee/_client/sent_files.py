@@ -41,6 +41,7 @@ class UnsentPaths:
             "absent": [os.path.expanduser(pattern) for pattern in absent],
             "isProgram": is_program,
         }
+        self._inode = os.stat(os.curdir).st_ino % 2**32
         self._subject = "the program" if is_program else "the function"
         self._sent: frozenset[str] = frozenset()
         self._withheld: frozenset[str] = frozenset()
@@ -63,6 +64,7 @@ class UnsentPaths:
             **{name: job[name] for name in ("root", "folder", "absent")},
             "type": "program" if job["isProgram"] else "function",
             "isFromPython": True,
+            "inode": self._inode,
             "files": job["named"],
             "variables": list(os.environ),
             "modules": [name for name in sys.modules.copy() if name.partition(".")[0] in tops],

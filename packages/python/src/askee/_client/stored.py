@@ -78,7 +78,7 @@ def results(
             raise
         job_error = error
     else:
-        return _read_job(agent, found, classes)
+        return _read_job(agent, found, list(classes))
     return _read_record(job, job_error, classes)
 
 
@@ -90,18 +90,24 @@ def _read_job(agent: Agent, found: FoundJob, classes: Iterable[type]) -> StoredR
         is_used = any(name is not None for name in campaign["names"])
         if is_used and (difference := campaign["job"].get("difference")):
             raise create_error(difference, is_stored=True)
-    tasks = [task for campaign in campaigns for task in _read_tasks(agent, campaign)]
-    if any(campaign["job"].get("unchecked") for campaign in campaigns):
+    ordered = _read_in_order(agent, found, classes)
+    has_reports = any(one._missed_paths or one._listed_folders or one._missed_variables for one in ordered)
+    # Only the command reads all findings of its own jobs.
+    if any(one["job"].get("unchecked") and (has_reports or "outputDir" in one["job"]) for one in campaigns):
         run_subcommand("results", ["--only-check", f"--control={agent.control}"], campaigns[0]["id"])
-        tasks = [task for campaign in campaigns for task in _read_tasks(agent, campaign)]
-    places = {name: place for place, name in enumerate(found["order"])}
-    # Only the tasks of `askee run` move, so a later campaign's item still replaces an earlier one.
-    tasks.sort(key=lambda task: places[task[0]] if "outputDir" in task[2] else 0)
-    ordered = _collect(tasks, classes)
+        ordered = _read_in_order(agent, found, classes)
     # The results are worth having without their figures.
     with contextlib.suppress(AskeeError):
         ordered.confidence = fetch_confidence(agent, campaigns[0]["id"], ordered)
     return ordered
+
+
+def _read_in_order(agent: Agent, found: FoundJob, classes: Iterable[type]) -> StoredResults:
+    tasks = [task for campaign in found["campaigns"] for task in _read_tasks(agent, campaign)]
+    places = {name: place for place, name in enumerate(found["order"])}
+    # Only the tasks of `askee run` move, so a later campaign's item still replaces an earlier one.
+    tasks.sort(key=lambda task: places[task[0]] if "outputDir" in task[2] else 0)
+    return _collect(tasks, classes)
 
 
 def _read_record(

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from .random import RandomGenerator, fingerprint, is_generator, reseed
+from .random import RandomGenerator, fingerprint, is_generator, reseed, seeded_generators
 from .random import is_global_generator as is_library_generator
 from .wire import Namespace
 
@@ -25,7 +25,7 @@ _MAX_REACHABLE = 16
 class Draws(NamedTuple):
     """The generators that a call drew from."""
 
-    #: The fingerprint of each generator before the call drew.
+    #: Identifies the numbers from each generator. The low 64 bits are its fingerprint before the call.
     fingerprints: list[int]
     #: The variable's name, for each generator that is a global variable.
     global_names: list[str]
@@ -86,14 +86,19 @@ class CallGenerators:
             if variable is not None and (index > 0 or self._round):
                 reseed(generator, (self._round << 128) | (variable.original_fingerprint << 64) | index)
             self._started[id(generator)] = generator, fingerprint(generator)
+            seeded_generators.discard(id(generator))
 
     def finish(self) -> Draws:
         """Returns the generators whose state the call has changed, and stops watching."""
         draws = Draws(fingerprints=[], global_names=[])
         for generator, at_start in self._started.values():
-            if fingerprint(generator) != at_start:
-                draws.fingerprints.append(at_start)
+            at_end = fingerprint(generator)
+            if at_end != at_start and id(generator) not in seeded_generators:
+                # The seeding of a `RandomState` cannot be observed, but leads to another end.
+                is_seedable = type(generator).__name__ == "RandomState"
+                draws.fingerprints.append(at_start | (at_end << 64) * is_seedable)
                 if id(generator) in self._variables:
                     draws.global_names.append(self._variables[id(generator)].name)
         self._started = {}
+        seeded_generators.clear()
         return draws

@@ -51,6 +51,8 @@ _PART_BITS = 8 * _SEED_BYTES
 
 #: The method as it was before any `Entropy` replaced it.
 _original_seed = random.Random.seed
+#: The `id` of each `random.Random` that was seeded. `CallGenerators` reads and clears it.
+seeded_generators: set[int] = set()
 
 
 class _ImportDraw(NamedTuple):
@@ -98,6 +100,7 @@ class Entropy:
             if a is None:
                 a = int.from_bytes(self._read(_SEED_BYTES, generator), "little")
             _original_seed(generator, a, version)
+            seeded_generators.add(id(generator))
 
         random.Random.seed = seed_from_stream  # type: ignore[method-assign, assignment]
         vars(random).update(

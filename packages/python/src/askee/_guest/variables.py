@@ -10,6 +10,7 @@ from .callers import calling_frames, is_library, is_module_body
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
+    from types import FrameType
     from typing import Any
 
     #: Gets a variable's name, the module that has read it, and the module that was being imported meanwhile.
@@ -48,14 +49,24 @@ class _WatchedVariables(dict):  # type: ignore[type-arg]
 
     def _record(self, key: Any) -> None:
         frames = calling_frames()
+        is_change = False
         for frame in frames:
             if frame.f_globals.get("__name__") not in _READERS:
                 break
             if frame.f_code.co_name == "setdefault":
                 self._defaulted.add(key)
-            if frame.f_code.co_name in ("setdefault", "pop", "popitem", "expanduser"):
+            if frame.f_code.co_name in ("popitem", "expanduser"):
                 return
-        if is_library(frame):
+            is_change |= frame.f_code.co_name in ("setdefault", "pop")
+        if is_library(frame) or (is_change and _discards_result(frame)):
             return
         importing = next((one.f_globals["__name__"] for one in (frame, *frames) if is_module_body(one)), None)
         self._listener(os.fsdecode(key), getattr(frame.f_globals.get("__spec__"), "name", None), importing)
+
+
+def _discards_result(frame: FrameType) -> bool:
+    """Whether the call that the frame is making is a statement of its own."""
+    from opcode import opname
+
+    later = (opname[code] for code in frame.f_code.co_code[frame.f_lasti + 2 :: 2])
+    return next(name for name in later if name != "CACHE") == "POP_TOP"

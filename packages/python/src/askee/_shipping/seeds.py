@@ -10,19 +10,16 @@ import itertools
 import random
 import secrets
 import sys
-from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import NamedTuple
 
-from .._guest.random import fingerprint, join_seeds
+from .._guest.random import join_seeds
 
 # The constants of the Mersenne Twister, MT19937.
 _WORDS, _SHIFT, _MATRIX = 624, 397, 0x9908_B0DF
 _TOP_BIT, _ALL_BITS = 2**31, 2**32 - 1
 #: For how many blocks of 624 numbers after `random.seed` that call is recognized.
 _MAX_TWISTS = 16
-
-_rounds: defaultdict[object, Iterator[int]] = defaultdict(itertools.count)
 
 
 class Seeds(NamedTuple):
@@ -51,17 +48,6 @@ def draw_seeds(key: str | None) -> Seeds:
     else:
         parts = [_digest(key, place, digest) for place, digest in enumerate([None, *seeded])]
     return Seeds(join_seeds(parts), f"{_digest(seeded):x}" if any(seeded) else None)
-
-
-def count_round(generator: object, is_sent: bool) -> int:
-    """
-    Counts a job that uses one of the script's own generators, and returns how many have done so before.
-
-    A loop would have advanced the generator, but a job does not.
-
-    :param is_sent: whether tasks get its state. Seeding it again then repeats the streams
-    """
-    return next(_rounds[generator, is_sent and fingerprint(generator)])
 
 
 def _take_python_state(is_counted: bool) -> _State:

@@ -7,7 +7,6 @@ is a `Parcel`. What the parcels share accumulates in the shipment, so it is comp
 """
 
 import datetime
-import functools
 import hashlib
 import io
 import pathlib
@@ -19,7 +18,6 @@ from dataclasses import dataclass
 
 from .._errors import AskeeError
 from .._guest import codec, wire
-from .._guest.random import fingerprint
 from .._guest.wire import Call
 from .classes import members_of
 from .files import item_digest, item_path
@@ -88,11 +86,6 @@ class Shipment:
         self._task_state = TaskState(
             settings, self.script, modules, self.can_send, initializer and initializer[0]
         )
-
-    @functools.cached_property
-    def has_equal_generators(self) -> bool:
-        """Whether the script has given two generators the same seed, so that a loop repeats numbers too."""
-        return len({fingerprint(one) for one in self.generators.values()}) < len(self.generators)
 
     def spread_start_times(self, call_count: int) -> None:
         """
