@@ -302,7 +302,8 @@ describe('a map', () => {
     await run(agent, 'a b c')
     // A run that continues the job takes over its seed.
     expect(await maxDraws('a b c', '4')).toEqual([2, 2, 2])
-    expect(await maxDraws('a c b', '2')).toEqual([2, 0, 0])
+    // It does not if calls have moved, since `c` would then draw the numbers that `b` had.
+    expect(await maxDraws('a c b', '2')).toEqual([1, 0, 0])
     expect(await maxDraws('a', '3')).toEqual([0])
   })
 

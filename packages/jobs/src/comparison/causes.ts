@@ -3,10 +3,8 @@
 export const FMA_CAUSE =
   "rounding by fused multiply-add (FMA) in this computer's math library. Without FMA, the native run agrees with the task"
 
-const TIME_ZONE = "the sandbox's time zone is UTC. Name the zone"
 /** Each clue applies to Python code that uses one of its names. Only the first is reported. */
 const CLUES: readonly (readonly [names: string, cause: string])[] = [
-  ['astimezone fromtimestamp localtime mktime now timestamp today', TIME_ZONE],
   [
     'errstate seterr',
     'NumPy cannot detect floating-point errors in the sandbox. Test the result with np.isfinite',
@@ -16,7 +14,6 @@ const CLUES: readonly (readonly [names: string, cause: string])[] = [
     "multivariate_normal uses a decomposition that differs between builds of LAPACK. Use method='cholesky'",
   ],
   ['eig eigh svd qr PCA', 'the signs and order of eigenvectors differ between builds of LAPACK'],
-  ['environ getenv', 'your environment variables are not sent. Pass their values as arguments'],
   [
     'argsort argpartition sort_values',
     "the order of equal values differs between builds of NumPy. Use kind='stable'",
@@ -30,14 +27,11 @@ export interface Evidence {
   readonly names: readonly string[]
   /** Whether both numbers are close to 0. */
   readonly isTiny?: boolean
-  /** Whether the native value is a date or a time. */
-  readonly isTime?: boolean
 }
 
 /** Returns the best guess at why Python code gives another result in a task. */
-export function guessPythonCause({ names, isTiny, isTime }: Evidence): string {
+export function guessPythonCause({ names, isTiny }: Evidence): string {
   if (isTiny) return 'a residual that should be 0 differs by rounding'
-  if (isTime) return TIME_ZONE
   const used = new Set(names)
   const clue = CLUES.find(([words]) => words.split(' ').some((word) => used.has(word)))
   return clue?.[1] ?? 'the versions of packages (askee runtime lists them)'

@@ -86,8 +86,9 @@ export class Join {
       else if (unused.length > 0) this.#notices.push(notices.hasOtherRuntime())
     }
     // Once the run has a job, its calls are under way with its present seed.
-    if (view.job === undefined)
-      this.#seed = own?.parts.findLast(hasScriptSeed)?.description.seed ?? this.#seed
+    // A call that takes another's position would get that one's numbers again.
+    if (view.job === undefined && own !== undefined && this.#isInPlace(own))
+      this.#seed = own.parts.findLast(hasScriptSeed)?.description.seed ?? this.#seed
     const left = own === present ? undefined : present
     const joined = await this.#place(
       own,

@@ -65,7 +65,6 @@ const questionSchema = z.discriminatedUnion('type', [
     names: texts,
     isFma: z.boolean(),
     isTiny: z.boolean(),
-    isTime: z.boolean(),
   }),
   z.object({ type: z.literal('unreachable'), sources: z.array(z.string()), files: texts }),
   z.object({ type: z.literal('store-snapshot'), path: text, saved: text }),

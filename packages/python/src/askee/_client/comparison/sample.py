@@ -15,7 +15,6 @@ the job's failure. In each step, `judge` returns a verdict on the outcomes that 
 
 import contextlib
 import dataclasses
-import datetime
 import reprlib
 import threading
 from collections.abc import Mapping
@@ -144,7 +143,7 @@ class Sample:
             if not comparison.doubt:
                 comparison.doubt = f" Taken for rounding noise in {description}"
             return result
-        return self._mark_as_different(result, description + self._explain(result, verdict, difference))
+        return self._mark_as_different(result, description + self._explain(result, verdict))
 
     def stop(self) -> None:
         # Another thread may start a process meanwhile, so this iterates over a copy.
@@ -207,7 +206,7 @@ class Sample:
         warning = (ResultDiffersWarning(message), filename, line)
         return dataclasses.replace(result, _warnings=(*result._warnings, warning))
 
-    def _explain(self, result: Result, verdict: Verdict, difference: Difference) -> str:
+    def _explain(self, result: Result, verdict: Verdict) -> str:
         """Returns what follows the description of a difference, with a leading space. It may be empty."""
         if verdict.get("isUnsent"):
             return f" Likely cause: {_UNSENT_CAUSE}"
@@ -218,8 +217,7 @@ class Sample:
         if not is_fma and not _has_returned(result):
             return ""
         names, is_tiny = list(self._parcel.names), verdict.get("isTiny", False)
-        is_time = isinstance(difference.native, (datetime.date, datetime.time))
-        return f" {ask('cause', names=names, isFma=is_fma, isTiny=is_tiny, isTime=is_time)}"
+        return f" {ask('cause', names=names, isFma=is_fma, isTiny=is_tiny)}"
 
     def _agrees_without_fma(self, result: Result, verdict: Verdict) -> bool:
         if env := verdict.get("withoutFma"):
