@@ -124,6 +124,13 @@ WEAK uid_t getuid(void) { return USER_ID; }
 WEAK uid_t geteuid(void) { return USER_ID; }
 WEAK gid_t getgid(void) { return USER_ID; }
 WEAK gid_t getegid(void) { return USER_ID; }
+/** Programs take it as a seed, so it differs between tasks, as the start of the monotonic clock does. */
+WEAK pid_t getpid(void) {
+  static __wasi_timestamp_t start;
+  if (!start) (void)__wasi_clock_time_get(__WASI_CLOCKID_MONOTONIC, 1, &start);
+  return 1000 + start % 4000000;
+}
+
 WEAK pid_t getppid(void) { return 1; }
 WEAK char *getlogin(void) { return NULL; }
 WEAK struct passwd *getpwuid(uid_t user) { return NULL; }

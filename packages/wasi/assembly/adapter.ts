@@ -97,7 +97,7 @@ export function run_described(): void {
   const entriesEnd = FIRST_ENTRY + headerField(ENTRIES) * ENTRY_BYTES
   if (headerField(ARGUMENTS + 4) > entriesEnd) {
     times = entriesEnd
-    startDateAt(getField64(header, times))
+    startDateAt(getField64(header, times), getField64(header, SEED))
   }
   start()
 }

@@ -6,15 +6,30 @@ export const START_TIME: u64 = 946_684_800_000_000_000
 let clockTime: u64 = 946_684_800_000_000_000
 /** How far the date is ahead of the timers. Programs of `askee cc` subtract `START_TIME` to get their CPU time. */
 let dateOffset: u64 = 0
+/** How far the monotonic clock is ahead of them. */
+let monotonicOffset: u64 = 0
 const TICK: u64 = 1000
+const SECOND: u64 = 1_000_000_000
+const MAX_CPU_START: u64 = 4_000_000
 
 const REALTIME: i32 = 0
+const MONOTONIC: i32 = 1
 const CLOCK: u8 = 0
 const SUBSCRIPTION_BYTES: u32 = 48
 const EVENT_BYTES: u32 = 32
 
-export function startDateAt(date: u64): void {
-  dateOffset = date - START_TIME
+/** Programs take seeds from every clock, so each starts at a random value. The date stays within its second. */
+export function startDateAt(date: u64, seed: u64): void {
+  // A Python function sets its clock itself, for each call.
+  if (date == START_TIME) return
+  const bits = seed * 0x9e37_79b9_7f4a_7c15
+  clockTime += bits % MAX_CPU_START
+  monotonicOffset = bits >> 24
+  dateOffset = date + ((bits >> 8) % (SECOND - (date % SECOND))) - clockTime
+}
+
+function offsetOf(clock: i32): u64 {
+  return clock == REALTIME ? dateOffset : clock == MONOTONIC ? monotonicOffset : 0
 }
 
 export function currentDate(): u64 {
@@ -23,7 +38,7 @@ export function currentDate(): u64 {
 
 export function clock_time_get(clock: i32, _precision: u64, result: u32): i32 {
   clockTime += TICK
-  store<u64>(result, clock == REALTIME ? currentDate() : clockTime)
+  store<u64>(result, clockTime + offsetOf(clock))
   return OK
 }
 
@@ -62,5 +77,6 @@ function dueTime(subscription: u32, begin: u64): u64 {
   const timeout = load<u64>(subscription + 24)
   const isAbsolute = (load<u16>(subscription + 40) & 1) != 0
   if (!isAbsolute) return begin + timeout
-  return load<i32>(subscription + 16) == REALTIME ? max(timeout, currentDate()) - dateOffset : timeout
+  const offset = offsetOf(load<i32>(subscription + 16))
+  return max(timeout, clockTime + offset) - offset
 }

@@ -80,6 +80,11 @@ describe.skipIf(program === undefined)('the environment of a program', () => {
     expect(lines.map(Number)).toEqual([18e8, 17e8, 17e8, 16e8, 16e8, 18e8, 18e8 + 60])
   })
 
+  it('WSM-12 starts the clocks of tasks at other fractions of a second', async () => {
+    const runs = [1, 2, 3].map((n) => run('fractions', { date: 18e11, seed: new Uint8Array(8).fill(n) }))
+    expect(new Set((await Promise.all(runs)).flatMap(({ lines }) => lines)).size).toBe(6)
+  })
+
   it('WSM-6 outputs files and folders named tmp or dev if the program created them', async () => {
     expect((await run('put tmp put dev')).paths).toEqual(['tmp', 'dev'])
     expect((await run('mkdir tmp put tmp/a')).paths).toEqual(['tmp/a'])

@@ -25,7 +25,7 @@ const CI_SEEDS = '1,7,34,40,67,88,167'
 const SEEDS = parseSeeds(process.env.ASKEE_SEEDS ?? chooseCaseCount(CI_SEEDS, '1-200'))
 const INTERPRETER = join(import.meta.dirname, 'differential/interpreter.cpp')
 /** Matches the values that differ between runs. */
-const VARYING = /^(entropy|clock-seed|now) (.*)$/gm
+const VARYING = /^(entropy|clock-seed|timer-seed|pid-seed|now) (.*)$/gm
 
 vi.setConfig({ maxConcurrency: 2 })
 

@@ -77,6 +77,8 @@ export class CommonFiles {
   readonly files: readonly MountedFile[]
   /** Those that are the script or its local modules. */
   readonly code: readonly MountedFile[]
+  /** The absolute paths of the single tasks' inputs. */
+  readonly inputs: ReadonlySet<string>
   /** The user's files, at every path that they have in a task. */
   readonly mounted: readonly MountedFile[]
   /** The modification time of each of the user's files, by its path in a task. Code has none, and nor have Askee's own files. */
@@ -133,6 +135,7 @@ export class CommonFiles {
   ) {
     this.wording = wordingOf(init)
     this.code = init.code ?? []
+    this.inputs = new Set(init.inputs?.map((path) => resolve(path)))
     this.findNamesake = createNamesakeFinder(init.inputs ?? [], root)
     this.isWithheld = (source) => privateFiles.isWithheld(source)
     this.skips = createSkipFilter(init, this.isWithheld)

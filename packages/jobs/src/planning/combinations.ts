@@ -2,15 +2,10 @@ import { basename, dirname } from 'node:path'
 import { unprotectCsvCell } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { usageError } from '../errors.ts'
-import { type Emit, type JobContext, note, warning } from '../events.ts'
-import { readFileArgument, tryStat } from '../inputs/files.ts'
+import { type Emit, warning } from '../events.ts'
+import { readFileArgument } from '../inputs/files.ts'
 import { findInputs, type InputFile, type InputOptions } from '../inputs/find.ts'
-import {
-  findReferencedFile,
-  findReferencedFiles,
-  LIKE_A_PATH,
-  reportMissingFiles,
-} from '../parameters/files.ts'
+import { findReferencedFiles, LIKE_A_PATH, reportMissingFiles } from '../parameters/files.ts'
 import { checkStrayRows } from '../parameters/rows.ts'
 import { checkSweep, MAX_JOBS, type ParameterSweep, reuseSpellings } from '../parameters/sweep.ts'
 import {
@@ -106,10 +101,11 @@ export async function generateJobs(
   if (
     params !== undefined &&
     options.header !== false &&
+    !options.literal &&
     !wanted.some(isColumn) &&
     !columns.some(isNumberedColumn)
   )
-    checkHeader(params, columns, options.literal === true, context)
+    throw createHeaderError(params, columns)
   const total = sweeps.reduce((n, { values }) => n * values.length, inputs.length * (table?.rows.length ?? 1))
   if (parameters.length > 0 && total > MAX_JOBS)
     throw usageError(`that would be ${total} tasks; one run with parameters has at most ${MAX_JOBS}`)
@@ -285,27 +281,10 @@ function usedColumn(
   return cells
 }
 
-/** Refuses a table whose first row looks like data, because that row would be taken as the header. */
-function checkHeader(
-  params: string,
-  columns: readonly string[],
-  isLiteral: boolean,
-  { root, emit }: JobContext,
-): void {
-  const isFile = (cell: string): boolean =>
-    [root, dirname(params)].some((folder) => tryStat(findReferencedFile(cell, folder) ?? '')?.isFile())
-  const isValue = (cell: string): boolean => !Number.isNaN(Number(cell)) || isFile(cell)
-  const value = isLiteral ? undefined : columns.find(isValue)
-  if (value !== undefined)
-    throw usageError(
-      `${escapeTerminalText(params)} starts with the value ${escapeTerminalText(value)}: add a first line with the names of the columns, or use --no-header. If that line has the names, add --literal`,
-    )
-  emit(
-    note(
-      'table-header',
-      `${escapeTerminalText(params)}: the columns are ${escapeTerminalText(columns.join(', '))}; that line is no task without --no-header`,
-    ),
-  )
+/** The first row may be data if no argument names a column, and would then be lost. */
+function createHeaderError(params: string, columns: readonly string[]): Error {
+  const text = `${params} starts with ${columns.join(', ')}. If that line is a task, add --no-header. If it has the names of the columns, use one in an argument, as in {${columns[0]}}, or add --literal`
+  return usageError(escapeTerminalText(text))
 }
 
 function labelText(cell: ParameterValue | undefined): string {

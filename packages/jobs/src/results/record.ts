@@ -1,4 +1,4 @@
-import { appendFileSync, closeSync, mkdirSync, openSync, readSync } from 'node:fs'
+import { appendFileSync, closeSync, existsSync, mkdirSync, openSync, readSync } from 'node:fs'
 import { dirname, join, sep } from 'node:path'
 import { fileErrorReason, orUndefined, syncFiles } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
@@ -234,4 +234,9 @@ function createLog(directory: string): void {
 
 function parseJson(text: string): unknown {
   return orUndefined(() => JSON.parse(text))
+}
+
+/** Whether a job has written its results to this folder. */
+export function isOutputFolder(path: string): boolean {
+  return existsSync(join(path, LOG))
 }

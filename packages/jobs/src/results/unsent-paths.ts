@@ -16,6 +16,7 @@ import { mayBePrivate, packageOf } from '../inputs/private-files.ts'
 import { isWithin, type MountedFile } from '../inputs/task-paths.ts'
 import { findSourceRoot } from '../python/aliases.ts'
 import { createPathMatcher, LocalListings } from './local-listing.ts'
+import { isOutputFolder } from './record.ts'
 import { createPathGuard } from './testable-paths.ts'
 
 /** A task reports no more paths. */
@@ -207,6 +208,8 @@ export class UnsentPaths {
     if (path === undefined) return undefined
     const start = `looked for ${this.#quote(path)}, which`
     if (this.#common.isWithheld(path)) return `${start} ${this.#describeWithheld()}`
+    if (this.#common.inputs.has(path) && path !== input)
+      return `${start} is another task's input. To name each task's own input, write {} in its place. If all tasks should read this one, add it to ${this.#common.wording.files}`
     if (path === besideItem)
       return `${start} was not sent. ${this.#advise(path, 'Add it to the item as an askee.File')}`
     const sentAs = this.#common.findPathOf(path)
@@ -304,7 +307,11 @@ export class UnsentPaths {
       return this.#common.findPathOf(local) === path && !this.#common.isWithheld(local)
     }
     const search = () => {
-      const found = this.#listings.find(folder, pattern ?? '*').filter((one) => countsCode || !CODE.test(one))
+      const found = this.#listings
+        .find(folder, pattern ?? '*')
+        .filter((one) => countsCode || !CODE.test(one))
+        // A pattern may be meant for the results of another job.
+        .filter((one) => pattern !== undefined || isSent(one) || !isOutputFolder(join(folder, one)))
       const { sent = [], unsent = [] } = Object.groupBy(found, (entry) => (isSent(entry) ? 'sent' : 'unsent'))
       // If `a.csv` was sent, `b.csv` is more likely to be needed than `README.md`, so it comes first.
       const suffixes = new Set(sent.map((entry) => extname(entry)))

@@ -57,12 +57,12 @@ class Sandbox(unittest.TestCase):
 
     def test_each_item_has_its_own_start_time_and_process_id(self):
         def start(item):
-            found = int(time.time()), os.getpid()
+            found = int(time.time()), os.getpid(), int(time.time() % 1 * 1e6)
             time.sleep(item % 2 / 100)
             return found
 
-        times, pids = zip(*askee.map(start, range(6), batch_size=3, local=True, compare="off").values())
-        self.assertEqual((len(set(times)), len(set(pids))), (6, 6))
+        columns = zip(*askee.map(start, range(6), batch_size=3, local=True, compare="off").values())
+        self.assertEqual([len(set(column)) for column in columns], [6, 6, 6])
 
     def test_a_snapshot_has_the_imports_and_changes_no_result(self):
         def draw(item):

@@ -106,6 +106,11 @@ int main(int argc, char **argv) {
       printf("%lld\n", (long long)about.st_mtime);
     } else if (!strcmp(*word, "sleep-until"))
       assert(clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, &(struct timespec){atoll(*++word)}, NULL) == 0);
+    else if (!strcmp(*word, "fractions")) {
+      struct timespec date, timer;
+      clock_gettime(CLOCK_REALTIME, &date), clock_gettime(CLOCK_MONOTONIC, &timer);
+      printf("%ld\n%ld\n", date.tv_nsec / 1000, timer.tv_nsec / 1000);
+    }
     else if (!strcmp(*word, "timer")) assert(clock_gettime(CLOCK_MONOTONIC, &(struct timespec){0}) == 0);
     else if (!strcmp(*word, "put")) put(*++word, "new");
     else if (!strcmp(*word, "rename")) assert(rename(word[1], word[2]) == 0), word += 2;

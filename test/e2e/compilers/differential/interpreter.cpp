@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <chrono>
 #include <ctime>
 #include <dirent.h>
 #include <fcntl.h>
@@ -135,6 +136,8 @@ static void perform(const string &name) {
     for (int i = 0; i < 3; i++) cout << rand() << ' ' << random() << ' ' << lrand48() << ' ';
   } else if (name == "now") cout << time(nullptr);
   else if (name == "clock-seed") srand(time(nullptr)), cout << rand();
+  else if (name == "timer-seed") cout << std::chrono::steady_clock::now().time_since_epoch().count();
+  else if (name == "pid-seed") cout << getpid();
   else if (name == "entropy") {
     unsigned long long number;
     getentropy(&number, sizeof number);

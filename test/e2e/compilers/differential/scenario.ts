@@ -99,7 +99,7 @@ function drawTask(random: Random, unsent: readonly string[], zone: string): Task
     },
   ]
   const operations = Array.from({ length: 2 + random.below(6) }, () => pick(random, draws)())
-  return { operations: ['entropy', 'clock-seed', ...operations], causes }
+  return { operations: ['entropy', 'clock-seed', 'timer-seed', 'pid-seed', ...operations], causes }
 }
 
 /** Prefers the hours in which clocks change. */

@@ -31,6 +31,8 @@ from .stand_ins import hooks
 from .state import copy_call
 from .time_zone import use_zone
 
+_GOLDEN_RATIO = 1.618_033_988_749_895
+
 
 class Batch:
     """The calls of one task. Each of them starts from the state that the initializer left."""
@@ -153,9 +155,12 @@ class Batch:
 
     def _imitate_own_process(self, index: int) -> None:
         """Gives a call its own start time and process id. Otherwise all tasks have the same."""
-        delay = (index - self._envelope.first_index) * self._envelope.interval
+        interval = self._envelope.interval
+        start = self._envelope.start_time + (index - self._envelope.first_index) * interval
+        # The microseconds are a common seed too. Multiples of this number spread evenly over the second.
+        start += (index * _GOLDEN_RATIO % 1) * (1 - start % 1) * interval
         # An earlier call may have slept past this call's start time. The nanoseconds still differ then.
-        call_process.advance_clock(self._envelope.start_time + delay, nanoseconds=index % 1000)
+        call_process.advance_clock(start, nanoseconds=index % 1000)
         call_process.replace_getpid(index, self._entropy, self._modules)
 
     def _kind_of_draws(self, has_own_draws: bool) -> int:

@@ -48,6 +48,9 @@ def observe() -> None:
         pairs = dict(zip(paths[::2], paths[1::2]))
         observer.aliases = {alias: path for alias, path in pairs.items() if path}
         observer.watched = {alias: False for alias, path in pairs.items() if not path}
+    # Scripts take it as a seed. The monotonic clock starts at a random value.
+    pid = 1000 + time.monotonic_ns() % 4_000_000
+    vars(os).update(getpid=lambda: pid)
     observer.timekeepers |= _FILE_WRITERS
     observer.has_own_entries = False
     observer.install()
