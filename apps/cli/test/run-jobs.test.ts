@@ -82,7 +82,8 @@ describe('the commands of askee run', () => {
     ['a\n/unmounted/x.fq\n', '{a}', /column a: there is no file .unmounted/],
     ['a\n−3\n', '{a}', /would misread −3/],
     ['a,b\n,-\nx,1\n', '{a}{b}', /looks like the units/],
-    ['5,6\n1,2\n', '{1}', /starts with the value 5/],
+    ['5,6\n1,2\n', '{1}', /starts with 5, 6\. .* --no-header/],
+    ['alice,red\nbob,blue\n', '{1}', /starts with alice, red\. .* --no-header/],
     ['a\nx.fq\ny.fq\n', '{a}', /line 3, column a: there is no file y.fq/],
   ])(
     'CMP-9 are refused for the invalid combination of table %j and arguments %s',

@@ -38,6 +38,7 @@ export interface JobOptions extends InputOptions, TableOptions {
   /** Whether a comma in a number such as 0,5 is a decimal separator. If undefined, ambiguous numbers are refused. */
   readonly decimalComma?: boolean
   readonly placeholder: string
+  readonly results?: string | readonly string[]
 }
 
 export interface ParameterValue {
@@ -102,8 +103,9 @@ export async function generateJobs(
     params !== undefined &&
     options.header !== false &&
     !options.literal &&
-    !wanted.some(isColumn) &&
-    !columns.some(isNumberedColumn)
+    ![...wanted, ...findPlaceholderNames([options.results ?? []].flat())].some(isColumn) &&
+    !columns.some(isNumberedColumn) &&
+    !(table && hasEvidentHeader(table))
   )
     throw createHeaderError(params, columns)
   const total = sweeps.reduce((n, { values }) => n * values.length, inputs.length * (table?.rows.length ?? 1))
@@ -279,6 +281,12 @@ function usedColumn(
     emit(warning('table-apostrophe', `${where(guarded)}: ${problem}. ${remedy}`))
   }
   return cells
+}
+
+/** Whether the first row has only text, and another has a number. */
+function hasEvidentHeader({ columns, rows }: ParameterTable): boolean {
+  const isNumber = (cell: string): boolean => !Number.isNaN(Number(cell || 'empty'))
+  return !columns.some(isNumber) && rows.some(({ cells }) => cells.some(isNumber))
 }
 
 /** The first row may be data if no argument names a column, and would then be lost. */
