@@ -213,8 +213,8 @@ describe.skipIf(program === undefined)('an observed program', () => {
   })
 
   it('WSM-12 limits the number and the length of reported paths', async () => {
-    const names = ['x'.repeat(500), ...Array.from({ length: 150 }, (_, index) => `f${index}`)]
+    const names = ['x'.repeat(500), ...Array.from({ length: 10_050 }, (_, index) => `f${index}`)]
     const { report } = await run(names.map((name) => `cat ${name}`).join(' '), {}, undefined, true)
-    expect(report?.missed).toEqual(names.slice(1, 101).map((name) => `/${name}`))
+    expect(report?.missed).toEqual(names.slice(1, 10_001).map((name) => `/${name}`))
   })
 })

@@ -51,7 +51,12 @@ describe('generated programs', () => {
     await requester.client.createInvitation({ purpose: TEST_CONSENT_PURPOSE, kinds: ['scientific-compute'] })
     for (const name of ['a', 'b']) {
       const volunteer = await mesh.start(name, requester.addresses, [], command)
-      await grantTestConsent(volunteer, requester, { ramMbMax: 4096, storageGbMax: 4 })
+      // The warning about a consent's end would count as a false alarm, and 200 seeds can take an hour.
+      await grantTestConsent(volunteer, requester, {
+        ramMbMax: 4096,
+        storageGbMax: 4,
+        lifetimeMs: 86_400_000,
+      })
     }
     await waitForCondition(
       'both are connected',

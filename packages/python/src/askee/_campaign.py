@@ -147,6 +147,8 @@ class Campaign(Iterator[Result], Queued):
         self.progress: Progress | None = None
         #: Sends the program and the inputs again, if they are damaged on the agent's disk.
         self._resend: Callable[[], object] | None = None
+        #: Whether the reader judges each task's report before it takes the next result.
+        self._is_judged = False
         self._lost_blocks: list[str] = []
         self._given: set[int] = set()
         self._corrected: set[tuple[int, str | None]] = set()
@@ -239,7 +241,8 @@ class Campaign(Iterator[Result], Queued):
         self._resend = None
         _interrupts.untrack(self.id)
         # Without the mark, the agent only keeps the results longer.
-        self._agent.try_ask("POST", f"/v1/campaigns/{self.id}/annotate", {"fetched": True})
+        labels = {"job": {"unchecked": None}} if self._is_judged else {}
+        self._agent.try_ask("POST", f"/v1/campaigns/{self.id}/annotate", {"fetched": True, **labels})
         now = time.monotonic()
         if now - _last_final_report.get(self._agent, -_MIN_REPORT_SECONDS) >= _MIN_REPORT_SECONDS:
             _last_final_report[self._agent] = now

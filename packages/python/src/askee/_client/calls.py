@@ -31,7 +31,7 @@ from .job import Job
 from .positions import Positions
 from .preparation import Prepared, apply_seed, create_shipment, identify_group, prepare, start_sample
 from .progress import Progress
-from .rejections import mark_checked, store_rejections, with_origins
+from .rejections import has_report, mark_checked, store_rejections, with_origins
 from .runtime import Runtime, find_runtime
 from .sent_files import user_files
 from .tailoring import missed_package
@@ -61,6 +61,7 @@ class Calls:
         self._open = set(self._items)
         #: Whether the group's cost has yet to be added to the function's history, which sizes later batches.
         self._is_history_due = bool(items)
+        self._has_reports = False
         self._sample: Sample | None = None
         #: The results that are being compared, stored so that an interruption loses none.
         self._unchecked: list[Result] | None = None
@@ -228,7 +229,9 @@ class Calls:
         """Tracks the results that the script gets. After the last one, records that for a later run."""
         self._open.difference_update(result.index for result in results)
         has_all_results = bool(results) and not self._open
-        if has_all_results:
+        self._has_reports |= any(map(has_report, results))
+        # Without reports, a later reader has nothing to judge, so the end of each campaign is early enough.
+        if has_all_results and self._has_reports:
             mark_checked(self.campaigns)
         if self._campaigns is not None:
             self._campaigns.note_delivery(results, is_last=has_all_results and not self._rounds.is_cancelled)

@@ -38,6 +38,11 @@ def store_rejections(agent: Agent, results: Iterable[Result]) -> None:
             agent.ask("POST", f"/v1/campaigns/{campaign}/annotate", {"rejections": rejections})
 
 
+def has_report(result: Result) -> bool:
+    """Whether the call may have lacked something."""
+    return bool(result._missed_paths or result._listed_folders or result._missed_variables)
+
+
 def mark_checked(campaigns: Iterable[Campaign]) -> None:
     """Records that all reports of the campaigns were examined."""
     for campaign in campaigns:

@@ -22,7 +22,7 @@ from .comparison.difference_label import create_error
 from .positions import Positions, parse_positions
 from .record import run_subcommand
 from .recorded import point_to_plain_values, read_record
-from .rejections import apply_stored_rejection, with_origins
+from .rejections import apply_stored_rejection, has_report, with_origins
 from .remote import select_socket
 
 
@@ -91,7 +91,7 @@ def _read_job(agent: Agent, found: FoundJob, classes: Iterable[type]) -> StoredR
         if is_used and (difference := campaign["job"].get("difference")):
             raise create_error(difference, is_stored=True)
     ordered = _read_in_order(agent, found, classes)
-    has_reports = any(one._missed_paths or one._listed_folders or one._missed_variables for one in ordered)
+    has_reports = any(map(has_report, ordered))
     # Only the command reads all findings of its own jobs.
     if any(one["job"].get("unchecked") and (has_reports or "outputDir" in one["job"]) for one in campaigns):
         run_subcommand("results", ["--only-check", f"--control={agent.control}"], campaigns[0]["id"])

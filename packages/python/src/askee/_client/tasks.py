@@ -117,6 +117,7 @@ class Tasks:
             response = self._send(contents, campaigns, refresh=True)
         submitter = campaigns.submitter
         campaign = Campaign(submitter.agent, response, [None] * len(batches), runs_function=True)
+        campaign._is_judged = True
         # The campaign calls this if the agent reports that the data on its disk is damaged.
         campaign._resend = lambda: submitter.repeat(response, lambda one: self._upload(contents, one, True))
         return campaign
