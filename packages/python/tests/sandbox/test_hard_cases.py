@@ -22,3 +22,7 @@ class HardCases(unittest.TestCase):
             write_modules(folder, {"main": hard_cases.build_script(), **hard_cases.MODULES})
             printed = subprocess.check_output([sys.executable, "main.py"], cwd=folder, text=True)
         self.assertEqual(printed, "[]\n")
+
+
+if __name__ == "__main__":
+    unittest.main()
