@@ -93,7 +93,9 @@ describe.skipIf(skipReason !== undefined)(`a project's server${skipReason ? ` ($
       'laptop/job.py',
       'import askee\nprint(sorted((r.index, r.stdout) for r in askee.map("primes.wasm", [b"100", b"1000"], f=0)))',
     )
-    expect(await remote(`PYTHONPATH=${ROOT}/packages/python/src python3 -B job.py`)).toMatch(
+    // The laptop's PATH has only the system's Python, which is too old.
+    const python = execFileSync('python3', ['-c', 'import sys; print(sys.executable)']).toString().trim()
+    expect(await remote(`PYTHONPATH=${ROOT}/packages/python/src ${python} -B job.py`)).toMatch(
       /'25\\n'.*'168\\n'/,
     )
   })
