@@ -11,6 +11,8 @@ packages=(
   sway wtype mutter
   # An internet of network namespaces
   iproute2 nftables dnsmasq-base nginx-light tinyproxy-bin
+  # Containment of a script's native runs
+  bubblewrap
   # Clocks that skip days
   libfaketime
   # A minimal Debian without build tools

@@ -1,7 +1,4 @@
-import { spawnSync } from 'node:child_process'
-import { chmodSync, existsSync, readFileSync, utimesSync } from 'node:fs'
-import { createControlClient } from '@askee/client'
-import { DEFAULT_RUN_OPTIONS, planJob, type RunOptions, runJobOnMesh } from '@askee/jobs'
+import { chmodSync, existsSync, readFileSync } from 'node:fs'
 import { describe, expect, it, vi } from 'vitest'
 import { encodeProgramOutput } from './mock-agent.ts'
 import { createResearcherFixture } from './run-command.ts'
@@ -11,8 +8,6 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
   printNote: vi.fn(),
   writeStdout: vi.fn(),
 }))
-
-const hasPython = spawnSync('python3', ['--version']).status === 0
 
 /** The mock agent's tasks print their input. The native program is a shell script. */
 async function withNative(script: string) {
@@ -134,63 +129,4 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
     const { compare } = await withNative('sleep 600')
     expect((await compare(['a'], '--compare-time', '1s')).notes).toContain('took more than 1s')
   })
-
-  const inWorker = (method: string, call: string): string =>
-    `import multiprocessing, os; __name__ == "__main__" and multiprocessing.get_context("${method}").Pool(1).map(${call})`
-
-  it.runIf(hasPython).each([
-    ['import pickle; pickle.loads(pickle.dumps(print))', 'loads a pickle'],
-    ['shutil.rmtree(FOLDER)', 'outside of its folder'],
-    ['open(FOLDER + "/b", "w")', 'outside of its folder'],
-    [inWorker('fork', 'os.mkdir, [FOLDER + "/c"]'), 'outside of its folder'],
-    [inWorker('spawn', 'os.remove, [FOLDER + "/b"]'), 'outside of its folder'],
-    [inWorker('spawn', 'abs, [1]'), 'no difference'],
-    [
-      'assert (__name__, sys.argv) == ("__main__", ["s.py", "x"]); open(__file__); tempfile.mkstemp()',
-      'no difference',
-    ],
-  ])('WSM-9 lets a native script change only its own folder: %s', async (code, expected) => {
-    const { at, write } = await withNative('')
-    write('s.py', `import shutil, sys, tempfile\nFOLDER = ${JSON.stringify(at('.'))}\n${code}`)
-    const options = { ...DEFAULT_RUN_OPTIONS, runtime: at('p.wasm'), compare: 'warn' } as const
-    const emit = vi.fn()
-    const job = await planJob(at('s.py'), ['x'], options, { emit, root: at('.'), usesStdio: false })
-    await runJobOnMesh(job, createControlClient(at('control.sock')))
-    expect(readFileSync(at('b'), 'utf8')).toBe('2')
-    expect(emit.mock.calls.map(([event]) => event.message).join()).toContain(expected)
-  })
-
-  it.runIf(hasPython)('WSM-12 gives a native script the real file times', async () => {
-    const { at, write } = await withNative('')
-    write('s.py', 'import os; print(int(os.path.getmtime("b")))')
-    utimesSync(at('b'), 1234, 1234)
-    const options: RunOptions = {
-      ...DEFAULT_RUN_OPTIONS,
-      runtime: at('p.wasm'),
-      compare: 'warn',
-      files: ['b'],
-    }
-    const emit = vi.fn()
-    const job = await planJob(at('s.py'), [], options, { emit, root: at('.'), usesStdio: false })
-    await runJobOnMesh(job, createControlClient(at('control.sock')))
-    expect(emit.mock.calls.map(([event]) => event.message).join()).toContain('1234')
-  })
-
-  it.runIf(hasPython)(
-    'WSM-9 runs a script natively only if the caller asks, which the window does not',
-    async () => {
-      const { at, write } = await withNative('')
-      write('s.py', `import os; os.system("touch '${at('ran')}'")`)
-      for (const compare of [undefined, false, 'warn'] as const) {
-        const options = {
-          ...DEFAULT_RUN_OPTIONS,
-          runtime: at('p.wasm'),
-          ...(compare !== undefined && { compare }),
-        }
-        const job = await planJob(at('s.py'), [], options, { emit: vi.fn(), root: at('.'), usesStdio: false })
-        await runJobOnMesh(job, createControlClient(at('control.sock')))
-        expect(existsSync(at('ran'))).toBe(compare === 'warn')
-      }
-    },
-  )
 })

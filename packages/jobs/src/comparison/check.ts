@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs'
-import { delimiter, extname, resolve } from 'node:path'
+import { extname } from 'node:path'
 import { orUndefined, systemClock, systemTimers } from '@askee/core'
 import { escapeTerminalText, formatCount, formatDuration } from '@askee/core/text'
-import { MIB } from '@askee/core/units'
 import type { ProgramOutput } from '@askee/wasi'
 import { usageError } from '../errors.ts'
 import { note, warning } from '../events.ts'
@@ -10,7 +9,6 @@ import { DEFAULT_COMPARE_TIME } from '../options.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import { findNativeProgram } from '../program/native-program.ts'
-import { GUARD_PREFIX, PYTHON_GUARD } from '../python/guard.ts'
 import { observe, TaskReports } from '../results/reports.ts'
 import { FMA_CAUSE, guessPythonCause, suggestChecks } from './causes.ts'
 import {
@@ -21,24 +19,16 @@ import {
   mayBeOverflow,
   type Verdict,
 } from './difference.ts'
-import {
-  MAX_COMPARED_BYTES,
-  type NativeCommand,
-  type NativeOutput,
-  runNatively,
-  TOO_LARGE,
-} from './native-run.ts'
+import { MAX_COMPARED_BYTES, type NativeCommand, type NativeOutput, TOO_LARGE } from './native-run.ts'
 import { SAMPLING, WITHOUT_FMA } from './rules.ts'
+import { NativeRunner } from './runner.ts'
 
-const MAX_COPIED_BYTES = 512 * MIB
 /** A difference is reported only if it persists through this many native runs, or as many as fit into `REPEAT_MS`. */
 const MAX_RUNS = 10
 const REPEAT_MS = 5000
 /** After this long, a program that seeds its random numbers with the time gets another seed. */
 const CLOCK_TICK_MS = 1000
 const EXCERPT_LENGTH = 100
-/** Matches the errors of a Python that lacks a package or is too old for the script. */
-const UNFIT_PYTHON = /^(?:ModuleNotFound|Import|Syntax)Error: .*|^Python was not found/m
 const MAX_LISTED_TIMES = 3
 const NARROW_TYPES = 'long and size_t have 32 bits in a task; use int64_t'
 const HELP = 'askee help researchers/programs#where-results-can-differ-from-a-native-build'
@@ -63,6 +53,7 @@ export class NativeCheck implements AsyncDisposable {
   /** Native runs take turns, so that they use one CPU. */
   #queue: Promise<void> = Promise.resolve()
   #difference: string | undefined
+  #runner: NativeRunner | undefined
 
   /** @throws AskeeError `cli/usage` if the option `compareWith` names no program */
   constructor(job: PlannedJob) {
@@ -91,12 +82,19 @@ export class NativeCheck implements AsyncDisposable {
 
   /** Starts the native runs of the sampled tasks. */
   start(tasks: readonly JobDefinition[]): void {
-    if (this.#executable === undefined) return
+    const executable = this.#executable
+    if (executable === undefined) return
     const verdict: Verdict = { type: 'unknown', reason: 'the task has no result' }
     for (const task of selectSample(tasks)) this.#samples.set(task, { native: '', verdict })
-    const text = `also running ${formatCount(this.#samples.size, 'task')} with ${escapeTerminalText(this.#executable)}, outside the sandbox, to compare the results (--no-compare skips this)`
-    if (this.#job.options.compareWith === undefined) this.#job.context.emit(note('comparison', text))
     this.#enqueue(async (signal) => {
+      try {
+        this.#runner = await NativeRunner.create(this.#job, executable, this.#isPython, signal)
+      } catch (error) {
+        for (const sample of this.#samples.values()) sample.native = reasonOf(error)
+        return
+      }
+      const text = this.#runner.announce(this.#samples.size)
+      if (text !== undefined) this.#job.context.emit(note('comparison', escapeTerminalText(text)))
       for (const [task, sample] of this.#samples) {
         sample.native = await this.#run(task, signal).then(
           (output) => ({ output, ended: systemClock.monotonic() }),
@@ -299,48 +297,8 @@ export class NativeCheck implements AsyncDisposable {
     return compareOutputs(output, [await this.#run(task, signal, WITHOUT_FMA)]).type === 'same'
   }
 
-  async #run(
-    task: JobDefinition,
-    signal: AbortSignal,
-    env: NativeCommand['env'] = {},
-  ): Promise<NativeOutput> {
-    const command = this.#commandOf(task)
-    const output = await runNatively({ ...command, env: { ...command.env, ...env } }, signal)
-    const errors = this.#isPython && output.exitCode !== 0 ? Buffer.from(output.stderr).toString() : ''
-    const [, refusal] = errors.split(GUARD_PREFIX)
-    if (refusal !== undefined) throw new Error(refusal.trim())
-    const unfit = UNFIT_PYTHON.exec(errors)
-    if (unfit)
-      throw new Error(
-        `${this.#executable} cannot run the script (${unfit[0]}). Name another Python with --compare-with`,
-      )
-    return output
-  }
-
-  #commandOf(task: JobDefinition): NativeCommand {
-    const { invocation, source, options, context } = this.#job
-    const executable = this.#executable as string
-    const linksShared = invocation.common.bytes > MAX_COPIED_BYTES
-    if (linksShared && options.compareWith === undefined)
-      throw new Error('the shared files are too large to copy. --compare-with python3 uses the originals')
-    const { args, env, inputPaths } = invocation.commandOf(task)
-    const { stdin, files = [], folders } = invocation.programInput(task, task.input.read())
-    const PYTHONPATH = [process.env.PYTHONPATH, '.'].filter(Boolean).join(delimiter)
-    const python = { PYTHONPATH, PYTHONDONTWRITEBYTECODE: '1', PYTHONUTF8: '1', MPLBACKEND: 'agg' }
-    const outside = invocation.common.files.filter((file) => file.source !== resolve(context.root, file.path))
-    const guard = this.#isPython ? ['-c', PYTHON_GUARD] : []
-    return {
-      executable,
-      args: [...(source.isInterpreter ? [executable, ...guard] : []), invocation.name, ...args],
-      env: { ...(this.#isPython && python), ...env },
-      stdin,
-      files,
-      folders,
-      shared: invocation.common.mounted,
-      sourceOf: (path) => (inputPaths.includes(path) && task.input.path) || invocation.common.sourceOf(path),
-      outsideNames: [...new Set(outside.map(({ path }) => path.split('/')[0] ?? ''))],
-      linksShared,
-    }
+  #run(task: JobDefinition, signal: AbortSignal, env?: NativeCommand['env']): Promise<NativeOutput> {
+    return (this.#runner as NativeRunner).run(task, signal, env)
   }
 
   #warn(text: string): void {

@@ -11,13 +11,14 @@ import {
   symlinkSync,
 } from 'node:fs'
 import { copyFile, mkdir, readdir, readFile, symlink, utimes, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { dirname, join, relative, sep } from 'node:path'
+import { constants as osConstants, tmpdir } from 'node:os'
+import { dirname, join, sep } from 'node:path'
 import { assertDiskSpace, orUndefined, systemTimers } from '@askee/core'
 import { MIB } from '@askee/core/units'
 import type { ProgramFile, ProgramOutput } from '@askee/wasi'
 import { tryStat } from '../inputs/files.ts'
 import type { MountedFile } from '../inputs/task-paths.ts'
+import type { Containment, View } from './containment.ts'
 import { EXTERNAL_SIGNALS } from './rules.ts'
 
 export const MAX_COMPARED_BYTES = 64 * MIB
@@ -46,10 +47,14 @@ export interface NativeCommand {
   readonly sourceOf?: (path: string) => string | undefined
   /** Whether the shared files are linked. Otherwise they are copied, so that the program cannot change the originals. */
   readonly linksShared: boolean
+  /** Without it, the program has the user's rights and variables. */
+  readonly containment?: Containment | undefined
+  /** The sent files that a contained program may seek at their local paths. Those without a path in the task are packages. */
+  readonly localFiles?: readonly { readonly source: string; readonly path?: string }[]
 }
 
 /**
- * Runs a command outside the sandbox, in a temporary folder that has a task's files. No process or file remains afterwards.
+ * Runs a command natively, in a temporary folder that has a task's files. No process or file remains afterwards.
  * @throws Error with the reason why there is no output, or the reason of `signal`
  */
 export async function runNatively(command: NativeCommand, signal: AbortSignal): Promise<NativeOutput> {
@@ -69,16 +74,23 @@ export async function runNatively(command: NativeCommand, signal: AbortSignal): 
     kill()
     rmSync(scratch, { recursive: true, force: true, maxRetries: 3 })
   })
-  const cwd = at('task')
-  await Promise.all([mkdir(cwd), mkdir(at('tmp')), writeFile(at('stdin'), command.stdin ?? '')])
+  const [cwd, home, temporary] = [at('work/task'), at('work/home'), at('work/tmp')]
+  await Promise.all(
+    [cwd, join(home, '.cache'), temporary].map((folder) => mkdir(folder, { recursive: true })),
+  )
+  await writeFile(at('stdin'), command.stdin ?? '')
   const given = await placeFiles(cwd, command, signal)
+  const { containment } = command
+  const [launcher, ...options] = (await containment?.prepare(describeView(command, scratch, cwd))) ?? []
   // Node's pipes are sockets, which a program can neither seek in nor open as /dev/stdout.
   const stdio = [openSync(at('stdin'), 'r'), openSync(at('stdout'), 'a'), openSync(at('stderr'), 'a')]
   // A link fails if its name is taken, or if Windows forbids links.
-  for (const name of command.outsideNames ?? []) orUndefined(() => symlinkSync(join(cwd, name), at(name)))
+  for (const name of command.outsideNames ?? [])
+    orUndefined(() => symlinkSync(join(cwd, name), at(`work/${name}`)))
   const [argv0, ...args] = command.args
-  const env = { ...process.env, TMPDIR: at('tmp'), PWD: cwd, ...command.env }
-  const child = spawn(command.executable, args, {
+  const inherited = containment ? { ...containment.env, HOME: home, MPLCONFIGDIR: temporary } : process.env
+  const env = { ...inherited, TMPDIR: temporary, PWD: cwd, ...command.env }
+  const child = spawn(launcher ?? command.executable, launcher ? [...options, ...command.args] : args, {
     argv0,
     cwd,
     env,
@@ -92,16 +104,22 @@ export async function runNatively(command: NativeCommand, signal: AbortSignal): 
   const stopPolling = systemTimers.every(SIZE_POLL_MS, () => {
     if (signal.aborted || isTooLarge()) kill()
   })
-  const [exitCode, killedBy] = await once(child, 'exit').finally(stopPolling)
+  const [exitCode, childSignal] = await once(child, 'exit').finally(stopPolling)
+  // bubblewrap reports a signal as a shell does.
+  const isKilled = launcher !== undefined && exitCode === 128 + osConstants.signals.SIGKILL
+  const killedBy = isKilled ? 'SIGKILL' : childSignal
   if (!HAS_GROUPS) pid = undefined
   kill()
   signal.throwIfAborted()
   if (isTooLarge()) throw new Error(TOO_LARGE)
   if (EXTERNAL_SIGNALS.includes(killedBy)) throw new Error(`the native run ended with ${killedBy}`)
-  const files = (await readCreatedFiles(cwd, given)).map(({ path, bytes }) => ({
-    path,
-    bytes: asRoot(bytes, cwd),
-  }))
+  if ([cwd, home].some((folder) => realpathSync(folder) !== folder))
+    throw new Error('the native run replaced its folder with a link')
+  // A task returns its home folder too, without the caches.
+  rmSync(join(home, '.cache'), { recursive: true, force: true })
+  const inHome = (await readCreatedFiles(home)).map((file) => ({ ...file, path: `home/${file.path}` }))
+  const created = [...(await readCreatedFiles(cwd, given)), ...inHome]
+  const files = created.map(({ path, bytes }) => ({ path, bytes: asRoot(bytes, cwd) }))
   return {
     exitCode,
     signal: killedBy,
@@ -109,6 +127,17 @@ export async function runNatively(command: NativeCommand, signal: AbortSignal): 
     stdout: asRoot(await readFile(at('stdout')), cwd),
     stderr: await readFile(at('stderr')),
   }
+}
+
+function describeView(
+  { shared, linksShared, localFiles = [] }: NativeCommand,
+  scratch: string,
+  cwd: string,
+): View {
+  const originals = linksShared ? shared.map(({ source }) => source) : []
+  const mirrored = new Map(localFiles.map(({ source, path }) => [source, path ? join(cwd, path) : source]))
+  for (const source of originals) mirrored.delete(source)
+  return { scratch, writable: dirname(cwd), originals, mirrored }
 }
 
 /** Calls `cleanUp` on disposal, or before this process ends. */
@@ -166,16 +195,20 @@ export async function readCreatedFiles(
   folder: string,
   given: ReadonlyMap<string, string> = new Map(),
 ): Promise<ProgramFile[]> {
-  const entries = tryStat(folder) ? await readdir(folder, { recursive: true, withFileTypes: true }) : []
-  const paths = entries
-    .map(({ parentPath, name }) => relative(folder, join(parentPath, name)).replaceAll(sep, '/'))
-    .filter(
-      (path) => tryStat(join(folder, path))?.isFile() && given.get(path) !== stateOf(join(folder, path)),
-    )
+  const all = tryStat(folder) ? await Array.fromAsync(listFiles(folder)) : []
+  const paths = all.filter((path) => given.get(path) !== stateOf(join(folder, path)))
   if (totalSize(paths.map((path) => join(folder, path))) > MAX_COMPARED_BYTES) throw new Error(TOO_LARGE)
   const files: ProgramFile[] = []
   for (const path of paths) files.push({ path, bytes: await readFile(join(folder, path)) })
   return files
+}
+
+/** Follows no link, unlike a recursive `readdir`: one could lead to files that the program itself may not read. */
+async function* listFiles(folder: string, prefix = ''): AsyncGenerator<string> {
+  for (const entry of await readdir(join(folder, prefix), { withFileTypes: true })) {
+    if (entry.isDirectory()) yield* listFiles(folder, `${prefix}${entry.name}/`)
+    else if (entry.isFile()) yield prefix + entry.name
+  }
 }
 
 function totalSize(paths: readonly string[]): number {

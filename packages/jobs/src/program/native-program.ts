@@ -6,11 +6,14 @@ import { MINUTE } from '@askee/core/units'
 
 const PRINT_EXECUTABLE = 'import sys; sys.stdout.buffer.write(sys.executable.encode())'
 
-/** Returns the path of the program that the option `compareWith` names, or without it of the Python on the PATH. */
-export function findNativeProgram(name: string | undefined): string | undefined {
+/**
+ * Returns the path of the program that the option `compareWith` names, or without it of the Python on the PATH.
+ * @param first the folders in which a bare name is sought before the PATH
+ */
+export function findNativeProgram(name: string | undefined, first = ['.']): string | undefined {
   const path = (process.env.PATH ?? '').split(delimiter).filter(Boolean)
   if (name !== undefined)
-    return listCandidates([name], /[/\\]/.test(name) ? ['.'] : ['.', ...path]).find(isExecutable)
+    return listCandidates([name], /[/\\]/.test(name) ? ['.'] : [...first, ...path]).find(isExecutable)
   const pythons = listCandidates(['python3', 'python'], path)
   if (process.platform !== 'win32') return pythons.find(isExecutable)
   // By default, python.org's installer puts only the launcher `py` on the PATH.

@@ -112,7 +112,7 @@ export function runProgramCommand(): Command {
     .option('--ok-exit <list>', 'exit codes besides 0 that count as success, such as 10,20', exitCodes)
     .option(
       '--compare-with <program>',
-      'also run up to three tasks with this native build or interpreter, and compare the results. Default for .py: python3',
+      'also run up to three tasks with this native build or interpreter, and compare the results. Default for .py: python3, if it can be contained',
     )
     .addOption(
       new Option(
@@ -122,7 +122,7 @@ export function runProgramCommand(): Command {
         .choices(['warn', 'error'])
         .default('error'),
     )
-    .option('--no-compare', 'run nothing outside the sandbox')
+    .option('--no-compare', 'run nothing natively')
     .option(
       '--compare-time <time>',
       `time allowed for the native runs (default: ${formatDuration(DEFAULT_COMPARE_TIME)})`,
