@@ -223,3 +223,16 @@ describe('a plaintext seed', () => {
     expect((await open(paths)).secrets.node.id).toBe(identity.id)
   })
 })
+
+describe('the rules', () => {
+  const night = { from: 0, to: 360 }
+
+  it.each([
+    ['GOV-3 apply again if an empty span made them look damaged', [night, { from: 10_080, to: 10_080 }], []],
+    ['GOV-2 still stop work if they were written after a real loss', [night], ['work-stopped']],
+  ])('%s', async (_, hours, damage) => {
+    const { paths, path, restart } = await createDirectory('rules', { hours, traffic: 20 })
+    ;(await open(paths)).secrets.damage.add(path, 'work-stopped')
+    expect(await restart()).toEqual([{ hours: [night], traffic: 20 }, ...damage])
+  })
+})

@@ -12,6 +12,7 @@ import {
   migrateLastingFragment,
   migratePartners,
   migrateReplacedCodes,
+  migrateRules,
 } from './state-files.ts'
 
 export { upgradeFleetFolder } from './fleet-folder.ts'
@@ -25,6 +26,7 @@ export async function upgradeDataDirectory(context: MigrationContext): Promise<v
     migrateReplacedCodes(context)
     migrateExchangeSetting(context)
     migrateFleetMembership(context)
+    migrateRules(context)
   } catch (error) {
     // The start fails, because a feature would take the old shape for damage. This error claims that a change is in effect.
     throw error instanceof AskeeError && error.code === 'agent/not-written' ? error.cause : error

@@ -91,3 +91,15 @@ export function migrateFleetMembership(context: MigrationContext): void {
   })
   migrateStateFile(context, 'fleet-past', z.looseObject({}), (stored) => ({ given, ...stored }))
 }
+
+const hoursSchema = z.looseObject({ hours: z.array(z.object({ from: z.number(), to: z.number() })) })
+
+/** Releases up to 0.7.0 stored an empty span for hours that begin at 24:00, and then reported the rules as damaged. */
+export function migrateRules(context: MigrationContext): void {
+  migrateStateFile(context, 'rules', hoursSchema, (stored) => {
+    const hours = stored.hours.filter(({ from, to }) => from !== to)
+    if (hours.length < stored.hours.length)
+      context.secrets.damage.remove(({ file }) => file === 'remembered/rules.sealed')
+    return { ...stored, hours }
+  })
+}

@@ -89,7 +89,8 @@ export function parseTimeRanges(text: string, ambiguity: AmbiguityPolicy): reado
     if (AM_PM.test(first) !== AM_PM.test(last)) {
       return `"${part}" can be read in two ways. Write am or pm at both times, or for instance 20:00-22:00.`
     }
-    if (from === to) return `"${part}" ends when it begins. For the whole day write: all day.`
+    const isEmpty = from === to || (ambiguity === 'refuse' && from - to === MINUTES_PER_DAY)
+    if (isEmpty) return `"${part}" ends when it begins. For the whole day write: all day.`
     const span = { from, to: to > from ? to : to + MINUTES_PER_DAY }
     const previous = spans.at(-1)
     // The second range of `9-12, 1-5` is probably the afternoon.

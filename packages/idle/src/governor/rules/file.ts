@@ -9,7 +9,7 @@ import {
   type MinuteSpan,
   mergeSpans,
 } from './hours.ts'
-import { DEFAULT_RULES, type Rules } from './rules.ts'
+import { DEFAULT_RULES, type Rules, rulesSchema } from './rules.ts'
 import { type AmbiguityPolicy, RULES_FILE_SETTINGS, type RulesFileSetting } from './settings.ts'
 
 /** Maximum length of a rules file, in characters. */
@@ -30,7 +30,7 @@ export function parseRulesFile(text: string, ambiguity: AmbiguityPolicy = 'refus
   const problems = new Map<number, string>()
   const seen = new Map<string, number>()
   let rules = DEFAULT_RULES
-  let hours: readonly MinuteSpan[] | undefined
+  let hours: readonly MinuteSpan[] = []
   const lines = text.replace(/^\uFEFF/, '').split(/\r\n|\r|\n/)
   for (const [index, raw] of lines.entries()) {
     const line = index + 1
@@ -48,14 +48,17 @@ export function parseRulesFile(text: string, ambiguity: AmbiguityPolicy = 'refus
       continue
     }
     for (const name of read.names) seen.set(name, line)
-    rules = { ...rules, ...read.rules }
-    if (read.hours !== undefined) hours = [...(hours ?? []), ...read.hours]
+    hours = [...hours, ...(read.hours ?? [])]
+    const next = { ...rules, ...read.rules, ...(read.hours && { hours: mergeSpans(hours) }) }
+    const [issue] = rulesSchema.safeParse(next).error?.issues ?? []
+    if (issue === undefined) rules = next
+    else problems.set(line, `This is more than Askee can store. ${issue.message}.`)
   }
   if (problems.size > 0) {
     const text = [...problems].map(([line, problem]) => `line ${line}: ${problem}`).join('\n')
     throw new AskeeError('rules/lines', text, { lines: [...problems.keys()].join(', ') })
   }
-  return hours === undefined ? rules : { ...rules, hours: mergeSpans(hours) }
+  return rules
 }
 
 /** Whether a rules file has only blank lines and comments. */

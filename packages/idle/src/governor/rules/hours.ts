@@ -10,17 +10,17 @@ export const MINUTES_PER_WEEK = 7 * MINUTES_PER_DAY
 const minute = z.number().int().min(0).max(MINUTES_PER_WEEK)
 const spanSchema = z
   .strictObject({ from: minute, to: minute })
-  .refine(({ from, to }) => from < to, 'ends before it begins')
+  .refine(({ from, to }) => from <= to, 'ends before it begins')
 /** A half-open range of minutes of the week, in local time. */
 export type MinuteSpan = z.output<typeof spanSchema>
 
 /** Working hours, normalized to sorted, disjoint spans. */
 export const workingHoursSchema = z.array(spanSchema).max(1000).transform(mergeSpans)
 
-/** Sorts spans and merges those that overlap or touch. */
+/** Sorts spans, drops empty ones, and merges those that overlap or touch. */
 export function mergeSpans(spans: readonly MinuteSpan[]): MinuteSpan[] {
   const whole: MinuteSpan[] = []
-  for (const span of [...spans].sort((a, b) => a.from - b.from)) {
+  for (const span of spans.filter(({ from, to }) => from < to).sort((a, b) => a.from - b.from)) {
     const last = whole.at(-1)
     if (last !== undefined && span.from <= last.to) {
       whole[whole.length - 1] = { from: last.from, to: Math.max(last.to, span.to) }
@@ -47,17 +47,22 @@ export function isWithinHours(hours: readonly MinuteSpan[], at: Timestamp): bool
   return hours.some(({ from, to }) => from <= minute && minute < to)
 }
 
-/** The next time at which the working hours begin or end; null if there is none. */
+/**
+ * The next time at which the working hours begin or end; null if there is none. The hours follow the clock on the wall, so a
+ * change to or from daylight saving time can itself begin or end them.
+ */
 export function nextWorkingHoursBoundary(hours: readonly MinuteSpan[], at: Timestamp): Timestamp | null {
-  const isOpenNow = isWithinHours(hours, at)
-  const minute = minuteOfWeek(at)
-  const edges = mergeSpans(hours)
-    .filter(({ from, to }) => !(from === 0 && to === MINUTES_PER_WEEK))
-    .map(({ from, to }) => (isOpenNow ? to % MINUTES_PER_WEEK : from))
-    // A span that continues on Monday does not end with the week.
-    .filter((edge) => !isOpenNow || !hours.some(({ from, to }) => from <= edge && edge < to))
-    .map((edge) => (edge > minute ? edge : edge + MINUTES_PER_WEEK))
-  return edges.length === 0 ? null : addLocalMinutes(at, Math.min(...edges) - Math.floor(minute))
+  const spans = mergeSpans(hours)
+  if (totalMinutes(spans) % MINUTES_PER_WEEK === 0) return null
+  const edges = spans.flatMap(({ from, to }) => [from, to])
+  const isOpen = isWithinHours(spans, at)
+  let time = at - (at % MINUTE)
+  do {
+    const minute = minuteOfWeek(time)
+    const next = Math.min(...edges.map((edge) => (edge > minute ? edge : edge + MINUTES_PER_WEEK)))
+    time = stopAtClockChange(time, time + (next - minute) * MINUTE)
+  } while (isWithinHours(spans, time) === isOpen)
+  return time
 }
 
 /** Whole minutes since Monday 0:00, in local time. */
@@ -66,9 +71,11 @@ function minuteOfWeek(at: Timestamp): number {
   return ((date.getDay() + 6) % 7) * MINUTES_PER_DAY + date.getHours() * MINUTES_PER_HOUR + date.getMinutes()
 }
 
-/** Adds minutes of local time, so that a daylight saving change does not shift the result. */
-function addLocalMinutes(at: Timestamp, minutes: number): Timestamp {
-  const date = new Date(at - (at % MINUTE))
-  date.setMinutes(date.getMinutes() + minutes)
-  return date.getTime()
+/** Returns the first minute up to `to` whose offset from UTC differs from that at `from`, or else `to`. */
+function stopAtClockChange(from: Timestamp, to: Timestamp): Timestamp {
+  const hasChanged = (at: Timestamp): boolean =>
+    new Date(at).getTimezoneOffset() !== new Date(from).getTimezoneOffset()
+  if (to - from <= MINUTE || !hasChanged(to)) return to
+  const middle = from + Math.floor((to - from) / MINUTE / 2) * MINUTE
+  return hasChanged(middle) ? stopAtClockChange(from, middle) : stopAtClockChange(middle, to)
 }
