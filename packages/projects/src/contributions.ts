@@ -1,7 +1,7 @@
 import { BoundedMap, type Clock, type Timestamp } from '@askee/core'
 import { z } from 'zod'
 import { jobProgressSchema } from './content.ts'
-import { addVerdict, listOwnTasks, type OwnTask, partsSchema, touchPart } from './own-tasks.ts'
+import { addVerdict, listOwnTasks, markComputed, type OwnTask, partsSchema, touchPart } from './own-tasks.ts'
 import { MAX_JOBS, type UpdateResponse } from './protocol.ts'
 import { ratingSchema, type Vote, voteSchema } from './rating.ts'
 import type { Stored } from './storage.ts'
@@ -93,9 +93,12 @@ export class Contributions {
     return true
   }
 
-  addTask(project: string, campaign: string, purpose: string): void {
+  /** Counts a task once, even if it is computed again because an interruption lost its result. */
+  addTask(project: string, campaign: string, task: number, purpose: string): void {
     this.addJob(project, campaign, purpose)
     const contribution = this.#change(project)
+    contribution.parts ??= []
+    if (!markComputed(touchPart(contribution.parts, campaign), task)) return
     contribution.tasks++
     ;(findJob(contribution, campaign) as HelpedJob).contributed++
   }

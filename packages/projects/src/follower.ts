@@ -77,8 +77,9 @@ export class ProjectFollower implements Startable {
     this.#save()
   }
 
-  addTask({ requester, campaign, purpose }: { requester: NodeId; campaign: string; purpose: string }): void {
-    this.#components.contributions.addTask(requester, campaign, purpose)
+  addTask(completed: { requester: NodeId; campaign: string; task: number; purpose: string }): void {
+    const { requester, campaign, task, purpose } = completed
+    this.#components.contributions.addTask(requester, campaign, task, purpose)
     const poll = this.#polls.get(requester)
     if (poll !== undefined) poll.delay = TICK / 2
     this.#activeAt.set(requester, this.#components.clock.monotonic())

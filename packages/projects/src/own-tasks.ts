@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { Vote } from './rating.ts'
 
 const MAX_CAMPAIGNS = 4
-const MAX_TASKS = { accepted: 200, rejected: 20 }
+const MAX_TASKS = { computed: 100, accepted: 200, rejected: 20 }
 
 const partSchema = z.object({
   campaign: z.string(),
@@ -13,6 +13,7 @@ const partSchema = z.object({
   /** The indices of tasks, oldest first. */
   accepted: z.array(z.int()),
   rejected: z.array(z.int()),
+  computed: z.array(z.int()).optional(),
 })
 /** The most recently used first. */
 export const partsSchema = z.array(partSchema)
@@ -32,6 +33,13 @@ export function touchPart(parts: Part[], campaign: string): Part {
   parts.unshift(part)
   parts.splice(MAX_CAMPAIGNS)
   return part
+}
+
+/** Returns whether the task is new to the part. */
+export function markComputed(part: Part, task: number): boolean {
+  if (part.computed?.includes(task)) return false
+  part.computed = [...(part.computed ?? []), task].slice(-MAX_TASKS.computed)
+  return true
 }
 
 export function addVerdict(part: Part, { task, verdict }: Pick<Vote, 'task' | 'verdict'>): void {

@@ -24,6 +24,8 @@ import {
 import type { Stored } from '../src/storage.ts'
 import { createNoisyPng, inspectJpeg } from './pictures.ts'
 
+let nextTask = 0
+
 function inMemory<T>(): Stored<T> {
   const versions: T[] = []
   return {
@@ -82,8 +84,8 @@ async function setUp() {
     const follower = new ProjectFollower({ ...ports, mesh, consents, reader, contributions, busyProjects })
     await follower.start()
     onTestFinished(() => follower.stop())
-    const addTask = (campaign: string) =>
-      follower.addTask({ requester: project, campaign, purpose: 'Map reefs' })
+    const addTask = (campaign: string, task = nextTask++) =>
+      follower.addTask({ requester: project, campaign, task, purpose: 'Map reefs' })
     return { follower, reader, contributions, addTask }
   }
   return {

@@ -17,7 +17,7 @@ import type {
 /** The volunteer's side: offers to work for campaigns that a consent covers, and runs their tasks. */
 export interface Worker extends Startable {
   status(): WorkerStatus
-  /** Calls the listener once for each task that this node finishes. The returned function unsubscribes. */
+  /** Calls the listener each time this node finishes a task. The returned function unsubscribes. */
   onCompleted(listener: (task: CompletedTask) => void): () => void
   /** Calls the listener for each result that a requester accepts or rejects. */
   onSettled(listener: (task: SettledTask) => void): () => void
@@ -80,7 +80,9 @@ export interface Worker extends Startable {
   untilStopped(consents: readonly string[]): Promise<void>
 }
 
-export type CompletedTask = Pick<WorkerStatus['leases'][number], 'requester' | 'campaign' | 'purpose'>
+export type CompletedTask = Pick<SettledTask, 'requester' | 'campaign' | 'task'> & {
+  readonly purpose: string
+}
 
 export interface SettledTask {
   readonly requester: NodeId

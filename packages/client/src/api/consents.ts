@@ -177,7 +177,7 @@ export type TokenVerdictView = z.output<typeof tokenVerdictSchema>
 /** The revoked consents, and how long it took to stop their tasks and erase their data. */
 export const revocationResultSchema = z.object({
   consents: z.array(consentSchema),
-  /** The number of tasks that were running or waiting under the revoked consents. */
+  /** The number of tasks that were running or starting under the revoked consents. */
   stoppedTasks: z.number().int(),
   /** Milliseconds from the revocation until the last task process ended, or null if none was running. */
   killMs: z.number().nullable(),

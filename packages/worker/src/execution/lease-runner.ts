@@ -78,6 +78,6 @@ async function commit(
   data.isReported = await exchange.reportEnd(permitOf(data), report, run.killSignal)
   if (!run.isLeased) return
   leases.step({ type: 'computed', now: clock.now(), lease: lease.id, outputBytes, fuel })
-  const { requester, campaign } = lease
-  context.completions.emit({ requester, campaign, purpose: data.signed.manifest.purpose })
+  const { requester, campaign, task } = lease
+  context.completions.emit({ requester, campaign, task, purpose: data.signed.manifest.purpose })
 }

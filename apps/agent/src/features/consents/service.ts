@@ -92,13 +92,15 @@ export function createConsentService(components: ConsentServiceComponents): Cons
         mayHaveLeftovers = true
         throw error
       })
-      const stopped = before.filter(({ consent }) => tokens.includes(consent))
+      const inState = (wanted: string) =>
+        before.filter(({ consent, state }) => tokens.includes(consent) && state === wanted)
+      // Beside a running task, one that is being fetched only waits for its turn.
+      const stopped = inState('running').length > 0 ? inState('running') : inState('fetching')
       if (unwritten !== undefined) throw notWritten(unwritten, stopped.length, erased)
-      const ran = stopped.some(({ state }) => state === 'running' || state === 'fetching')
       return {
         consents: ended.map(toConsentView),
         stoppedTasks: stopped.length,
-        killMs: ran ? roundToTenth(killed - begun) : null,
+        killMs: stopped.length > 0 ? roundToTenth(killed - begun) : null,
         eraseMs: roundToTenth(clock.monotonic() - begun),
         erasedBlocks: erased,
         sharedBlocks: shared,

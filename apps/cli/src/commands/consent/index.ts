@@ -259,7 +259,7 @@ export function formatRevocation(revoked: RevocationResultView): string {
   return [
     ...consents.map(({ id }) => `revoked (consent ${id})`),
     killMs === null
-      ? `nothing was running; ${formatCount(stoppedTasks, 'task was', 'tasks were')} waiting`
+      ? 'nothing was running'
       : `${formatCount(stoppedTasks, 'task')} stopped, the last one killed after ${killMs.toFixed(1)} ms`,
     `${formatCount(erasedBlocks, 'block')} of data erased${sharedBlocks === 0 ? '' : `, ${formatCount(sharedBlocks, 'stays', 'stay')} for other consents`}; all done after ${eraseMs.toFixed(1)} ms`,
   ].join('\n')
