@@ -1,6 +1,11 @@
-import { MINUTES_PER_DAY, MINUTES_PER_HOUR, MINUTES_PER_WEEK } from '@askee/idle/governor/rules'
+import {
+  MINUTES_PER_DAY,
+  MINUTES_PER_HOUR,
+  MINUTES_PER_WEEK,
+  parseRulesFile,
+} from '@askee/idle/governor/rules'
 import { expect, it } from 'vitest'
-import { classifyHourCoverage, setHoursInRectangle } from '../src/components/hours.ts'
+import { classifyHourCoverage, HOUR_PRESETS, setHoursInRectangle } from '../src/components/hours.ts'
 
 const ALL = [{ from: 0, to: MINUTES_PER_WEEK }]
 
@@ -32,4 +37,13 @@ it('GOV-3 changes the whole hour when the user toggles a partly allowed hour', (
   expect(setHoursInRectangle(cut, [cell, cell], false)).toEqual([
     { from: 23 * MINUTES_PER_HOUR, to: 23 * MINUTES_PER_HOUR + 15 },
   ])
+})
+
+it.each([
+  ['always', 'daily: all day'],
+  ['nights', 'daily: 22:00-6:00'],
+  ['weekends', 'Sat-Sun: all day'],
+  ['nightsAndWeekends', 'Mon-Fri: 0:00-6:00, 22:00-24:00\nSat-Sun: all day'],
+] as const)('GOV-3 the preset %s has the hours that it names', (preset, text) => {
+  expect(HOUR_PRESETS[preset]).toEqual(parseRulesFile(text).hours)
 })

@@ -219,7 +219,7 @@ describe.skipIf(!isChromiumInstalled)(
                 ],
                 [
                   'Gearbeitet8 h 00 min',
-                  'Außerhalb seiner Zeiten: 6 h 00 min',
+                  'Außerhalb Ihrer Zeiten: 6 h 00 min',
                   'Sie haben ihn benutzt: 4 h 30 min',
                 ],
               ]

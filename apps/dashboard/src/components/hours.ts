@@ -1,5 +1,25 @@
 import { MINUTES_PER_DAY, MINUTES_PER_HOUR, type MinuteSpan, mergeSpans } from '@askee/idle/governor/rules'
 
+const between = (first: number, last: number, from: number, to: number): readonly MinuteSpan[] =>
+  setHoursInRectangle(
+    [],
+    [
+      { day: first, hour: from },
+      { day: last, hour: to - 1 },
+    ],
+    true,
+  )
+const NIGHTS = [...between(0, 6, 0, 6), ...between(0, 6, 22, 24)]
+const WEEKENDS = between(5, 6, 0, 24)
+
+/** The schedules that one click selects. The texts name the hours of the night. */
+export const HOUR_PRESETS = {
+  always: between(0, 6, 0, 24),
+  nights: mergeSpans(NIGHTS),
+  weekends: WEEKENDS,
+  nightsAndWeekends: mergeSpans([...NIGHTS, ...WEEKENDS]),
+} as const
+
 /** An hour of the week; Monday is day 0. */
 export interface HourOfWeek {
   readonly day: number

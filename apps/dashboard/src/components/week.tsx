@@ -3,11 +3,12 @@ import type { JSX } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { useWindowEvent } from '../hooks.ts'
 import { messages } from '../i18n/index.ts'
-import { classifyHourCoverage, type HourOfWeek, setHoursInRectangle } from './hours.ts'
+import { optionsOf } from './controls.tsx'
+import { classifyHourCoverage, HOUR_PRESETS, type HourOfWeek, setHoursInRectangle } from './hours.ts'
 
 const HOURS = Array.from({ length: 24 }, (_, hour) => hour)
 /** Hours that have a label. */
-const LABELED_HOURS = HOURS.filter((hour) => hour % 6 === 0)
+const LABELED_HOURS = HOURS.filter((hour) => hour % 2 === 0)
 /** Matches narrow screens, on which the style sheet shows each day as a column instead of a row. */
 const NARROW_SCREEN_QUERY = '(max-width: 720px)'
 const STEPS: Readonly<Record<string, readonly [right: number, down: number]>> = {
@@ -25,7 +26,7 @@ interface Stroke {
 }
 
 /**
- * A grid in which the user selects the week's hours by clicking or dragging. The arrow keys move the focus, Space
+ * Presets, and a grid in which the user selects the week's hours by clicking or dragging. The arrow keys move the focus, Space
  * toggles an hour, and Shift with an arrow key acts like dragging.
  */
 export function WeekScheduleGrid(props: {
@@ -69,11 +70,24 @@ export function WeekScheduleGrid(props: {
 
   return (
     <fieldset aria-labelledby={props.labelledBy}>
+      <div class="presets">
+        {optionsOf(messages.rules.presets).map(([preset, name]) => (
+          <label key={preset} class="check">
+            <input
+              type="radio"
+              name="hours-preset"
+              checked={JSON.stringify(hours) === JSON.stringify(HOUR_PRESETS[preset])}
+              onChange={() => onChange(HOUR_PRESETS[preset])}
+            />
+            {name}
+          </label>
+        ))}
+      </div>
       {/* Chromium 83 cannot lay out a fieldset as a grid. */}
       <div class="week">
         {LABELED_HOURS.map((hour) => (
           <span key={hour} class="hour" aria-hidden="true" style={{ '--hour': String(hour) }}>
-            {hour}
+            {hour}:00
           </span>
         ))}
         {messages.days.map((name, day) => (
@@ -111,6 +125,16 @@ export function WeekScheduleGrid(props: {
           </div>
         ))}
       </div>
+      <p class="week-key quiet small">
+        <span>
+          <i class="work" />
+          {messages.rules.allowed}
+        </span>
+        <span>
+          <i />
+          {messages.rules.forbidden}
+        </span>
+      </p>
     </fieldset>
   )
 }

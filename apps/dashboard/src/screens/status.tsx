@@ -117,7 +117,7 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
           running={work.running}
           controls={(node) => (
             <ConsentControls
-              consents={live.filter(({ requester }) => requester === node)}
+              consents={consents.filter(({ requester }) => requester === node)}
               actions={actions}
             />
           )}

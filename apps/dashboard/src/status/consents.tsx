@@ -55,19 +55,30 @@ export function SuspendedConsents(
   )
 }
 
-/** Until when a project may use this computer, and the button that ends this. @param props.consents its live ones */
+/**
+ * Until when a project may use this computer, and the button that ends this. If the user has agreed to several of its
+ * purposes, each consent names its own.
+ * @param props.consents all of the project's
+ */
 export function ConsentControls(props: {
   consents: readonly ConsentView[]
   actions: ActionRunner
 }): JSX.Element | null {
-  const [last] = [...props.consents].sort((a, b) => b.expires - a.expires)
-  if (last === undefined) return null
+  const live = props.consents.filter(({ live }) => live).sort((a, b) => b.expires - a.expires)
+  const agreed = props.consents.filter(({ textDigest }) => textDigest !== null)
+  const hasSeveralPurposes = new Set(agreed.map(({ purpose }) => purpose)).size > 1
+  if (live[0] === undefined) return null
   return (
     <p class="consent-controls">
-      <a class="quiet small" href={`#consent/${last.id}`}>
-        {messages.consents.until(last.expires)}
-      </a>
-      <EndButton consent={last} actions={props.actions} />
+      <span>
+        {live.map(({ id, purpose, expires }) => (
+          <a key={id} class="quiet small" href={`#consent/${id}`}>
+            {hasSeveralPurposes && `${messages.quoted(purpose)} · `}
+            {messages.consents.until(expires)}
+          </a>
+        ))}
+      </span>
+      <EndButton consent={live[0]} actions={props.actions} />
     </p>
   )
 }

@@ -34,6 +34,7 @@ function Notice(props: { consent: ExpiringConsentView; actions: ActionRunner; re
         <b>{describeConsent(consent, consent)}</b>{' '}
         {isTrial && live && <span role="timer">{messages.prompt.left(span(expires - now))}</span>}
       </p>
+      <p>{messages.quoted(consent.purpose)}</p>
       <div class="acts">
         {continuesForMs !== null && (
           <ActionButton

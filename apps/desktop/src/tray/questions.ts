@@ -25,12 +25,16 @@ export function listQuestions(status: AgentStatus, messages: Messages, now: numb
       const text = messages.tray.asks(quoteRequesterName(name ?? purpose, messages))
       return { type: 'invitation', consent: id, text, key: id }
     })
-  return [...invitations, ...status.expiring.map((consent) => toQuestion(consent, messages))]
+  const hasOtherPurpose = ({ requester, purpose }: ExpiringConsentView): boolean =>
+    status.consents.some((other) => other.live && other.requester === requester && other.purpose !== purpose)
+  return [...invitations, ...status.expiring.map((one) => toQuestion(one, hasOtherPurpose(one), messages))]
 }
 
-function toQuestion(consent: ExpiringConsentView, messages: Messages): Question {
+function toQuestion(consent: ExpiringConsentView, namesPurpose: boolean, messages: Messages): Question {
   const { id, name, purpose, live, expires, isTrial, continuesForMs } = consent
-  const who = quoteRequesterName(name ?? purpose, messages)
+  const project = quoteRequesterName(name ?? purpose, messages)
+  const who =
+    namesPurpose && name !== null ? `${project} (${quoteRequesterName(purpose, messages)})` : project
   const { trialEnds, trialEnded, expires: willExpire, expired } = messages.expiry
   const text = live
     ? (isTrial ? trialEnds : willExpire)({ who, at: expires })

@@ -51,7 +51,10 @@ export function createGovernorHandlers({
       return rulesService.view()
     },
     testRules: ({ body }) => rulesService.test(rulesOf(body)),
-    forecast: () => rulesService.forecast(),
+    forecast: () =>
+      rulesService.forecast(
+        state().reasons.filter(({ source, action }) => source === 'person' && action !== 'work'),
+      ),
     signals: () => {
       const { programs: _, ...signals } = rulesService.signals()
       return { ...signals, sources: [...rulesService.adapters()] }

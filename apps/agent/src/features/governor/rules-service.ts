@@ -30,7 +30,7 @@ import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'
 import { lastUserInputTime } from './last-input.ts'
-import { forecastWork, toRulesView } from './rules-view.ts'
+import { forecastWork, toRulesView, type WorkStop } from './rules-view.ts'
 import { createSignalHistory } from './signal-history.ts'
 
 /** The interval between two readings of the machine's signals. */
@@ -67,7 +67,8 @@ export interface RulesService extends Startable {
   withSwitches(change: RuleSwitches): Rules
   /** Like `set`, for switches that tighten the rules until they are turned off or the rules are set again. */
   setSwitches(change: RuleSwitches): void
-  forecast(): ForecastView
+  /** @param stops what else rules out work, such as a pause */
+  forecast(stops: readonly WorkStop[]): ForecastView
   /** The first time from `at` on that the schedule allows work, or null if it never does. */
   nextAllowedTime(at: Timestamp): Timestamp | null
   /** Records user input. */
@@ -149,11 +150,12 @@ export function createRulesService(
     test: (others) => toRulesView(others, 'person', history.past(), watch !== null, isMeasured),
     set(next) {
       const hadSwitches = Object.keys(switches).length > 0 || damage.stopsWork()
-      userRules = next
+      // Rules that could not be read back must not replace the stored ones.
+      userRules = rulesSchema.parse(next)
       switches = {}
       observed = undefined
       evaluate(signals)
-      file.write(next)
+      file.write(userRules)
       if (hadSwitches) switchesFile.write({})
       damage.remove(({ file }) => /^remembered\/(rules|rule-switches)\./.test(file))
       evaluate(signals)
@@ -177,7 +179,10 @@ export function createRulesService(
       userRules = { ...userRules, stayAwake }
       file.write(userRules)
     },
-    forecast: () => forecastWork(rules(), history.past(), clock.now()),
+    forecast(stops) {
+      const capped = evaluateTrafficCap(rules(), monthBytes(), clock.now())
+      return forecastWork(rules(), history.past(), clock.now(), [...stops, ...capped])
+    },
     nextAllowedTime: (at) =>
       isWithinHours(rules().hours, at) ? at : nextWorkingHoursBoundary(rules().hours, at),
     recordInput(at) {

@@ -60,6 +60,12 @@ export function toRulesView(
   }
 }
 
+/** A reason that rules out work from now on, whatever the signals and the hours are. */
+export interface WorkStop {
+  readonly code: string
+  readonly until: Timestamp | null
+}
+
 /**
  * Forecasts when this machine will work in the next 24 hours, by applying the rules to the signals of the same day last week.
  * If that day was not recorded, the forecast uses only the rules' schedule.
@@ -68,6 +74,7 @@ export function forecastWork(
   rules: Rules,
   past: readonly MachineActivitySignals[],
   now: Timestamp,
+  stops: readonly WorkStop[] = [],
 ): ForecastView {
   const same = past.filter(({ at }) => at > now - WEEK && at <= now - WEEK + DAY + HISTORY_INTERVAL_MS)
   const isKnown = same.length * HISTORY_INTERVAL_MS >= DAY - HISTORY_INTERVAL_MS
@@ -76,7 +83,8 @@ export function forecastWork(
     : hoursOnly(rules.hours, now, now + DAY)
   return {
     basis: isKnown ? 'last-week' : 'hours',
-    stretches: stretches
+    stretches: stops
+      .reduce(applyStop, stretches)
       .map(({ from, to, reasons }) => ({
         from: Math.max(from, now),
         to: Math.min(to, now + DAY),
@@ -84,6 +92,17 @@ export function forecastWork(
       }))
       .filter(({ from, to }) => from < to),
   }
+}
+
+/** Splits each stretch at the stop's end, which may leave empty ones. */
+function applyStop(
+  stretches: readonly ReplayedHistoryInterval[],
+  { code, until }: WorkStop,
+): readonly ReplayedHistoryInterval[] {
+  return stretches.flatMap(({ from, to, reasons }) => [
+    { from, to: Math.min(to, until ?? to), reasons: [code, ...reasons] },
+    { from: Math.max(from, until ?? to), to, reasons },
+  ])
 }
 
 function shiftByWeek(signals: MachineActivitySignals): MachineActivitySignals {

@@ -64,6 +64,11 @@ describe('the view of the rules', () => {
         { from: now + 6 * HOUR, to: now + 24 * HOUR, reasons: ['rules/hours'] },
       ],
     })
+    expect(forecastWork(rules, [], now, [{ code: 'person/paused', until: now + HOUR }]).stretches).toEqual([
+      { from: now, to: now + HOUR, reasons: ['person/paused'] },
+      { from: now + HOUR, to: now + 6 * HOUR, reasons: [] },
+      { from: now + 6 * HOUR, to: now + 24 * HOUR, reasons: ['rules/hours'] },
+    ])
   })
 })
 
