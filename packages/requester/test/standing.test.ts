@@ -297,13 +297,29 @@ describe('a replaced personality', () => {
   it.each([
     ['later', B],
     ['first', A],
-  ])('PER-8 stays valid beside the new one if the %s of two nodes replaces it', (_, node) => {
-    const { admission, database, apply } = createProject()
+  ])('PER-8 is void if the %s of two nodes replaces it, which then waits for the researcher', (_, node) => {
+    const { admission, database, apply, decide, status } = createProject()
+    decide(A, 'approved')
     apply(B, RESTORED)
-    expect(admission.replacePersonality(claim('p', node), claim('q', node))).toBe('shared')
+    expect(admission.replacePersonality(claim('p', node), claim('q', node))).toBe('voided')
     admission.open(database)
-    expect(apply(C, { personality: 'p', since: 4 })).toBe('admitted')
-    expect(apply(node, { personality: 'q', since: 5 })).toBe('admitted')
+    expect([admission.statusOf(node, 'anyone'), admission.isOwn(node)]).toEqual(['waiting', false])
+    expect(admission.members()).toMatchObject([{ node, isDisputed: true }])
+    for (const personality of ['p', 'q'])
+      expect([apply(C, { personality, since: 4 }), status(node)]).toEqual(['invitation-full', 'waiting'])
+    expect([decide(node, 'approved'), admission.isOwn(node)]).toEqual(['admitted', true])
+    expect(admission.replacePersonality(claim('p', node), claim('q', node))).toBe('voided')
+    expect([apply(C, { personality: 'p', since: 5 }), status(node)]).toEqual(['invitation-full', 'admitted'])
+    expect([apply(C, { personality: 'q', since: 6 }), status(node)]).toEqual(['admitted', 'retired'])
+  })
+
+  it('PER-8 is void once its notice is repeated, if 0.7.0 had kept both codes valid', () => {
+    const { admission, database, apply, status } = createProject()
+    apply(B, RESTORED)
+    database.exec(`UPDATE admission SET value = json_set(value, '$.aliases', json('["q"]')) WHERE key = 'b'`)
+    admission.open(database)
+    expect(admission.replacePersonality(claim('p', B), claim('q', B))).toBe('voided')
+    expect([apply(C, { personality: 'p', since: 4 }), status(B)]).toEqual(['invitation-full', 'waiting'])
   })
 
   it('BEH-7 is announced as a change once, so that it is backed up', () => {
@@ -325,7 +341,7 @@ describe('a replaced personality', () => {
     expect([repeat(), status(A), status(C)]).toEqual(['voided', 'retired', 'admitted'])
   })
 
-  it('PER-8 takes back a standing that a thief has merged with its own', () => {
+  it('PER-8 gives a thief nothing who replaces it first, and the researcher returns the standing', () => {
     const { admission, apply, decide, status } = createProject()
     decide(C, 'approved')
     apply(C)
@@ -333,9 +349,11 @@ describe('a replaced personality', () => {
     apply(B, { personality: C, since: 3 })
     admission.replacePersonality(claim(C, B), claim('thief', B))
     admission.replacePersonality(claim('p', A, 4), claim('q', A))
-    expect([A, B].map(status)).toEqual(['admitted', 'retired'])
-    admission.replacePersonality(claim('thief', B, 5), claim('again', B))
-    expect(apply(A, { personality: 'q', since: 6 })).toBe('admitted')
+    expect([A, B].map(status)).toEqual(['retired', 'waiting'])
+    admission.transfer(B, A)
+    expect(apply(A, { personality: 'q', since: 4 })).toBe('admitted')
+    for (const personality of ['p', 'thief', C])
+      expect([apply(B, { personality, since: 5 }), status(A)]).toEqual(['retired', 'admitted'])
   })
 
   it('PER-8 moves the standing again once the project forgets the computer that replaced it', () => {
@@ -344,7 +362,7 @@ describe('a replaced personality', () => {
     decide(B, 'approved')
     apply(B, { personality: 'p', since: 4 })
     decide(A, 'forgotten')
-    expect(admission.replacePersonality(claim('p', A), claim('again', A))).toBe('shared')
+    expect(admission.replacePersonality(claim('p', A), claim('thief', A))).toBe('shared')
     admission.change(B, { label: 'new' })
     admission.open(database)
     expect([apply(B, { personality: 'p', since: 5 }), status(A)]).toEqual(['admitted', 'retired'])

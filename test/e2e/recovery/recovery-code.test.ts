@@ -268,7 +268,11 @@ describe('a volunteer of three projects', () => {
     const replaced = await fresh.client.replaceRecoveryCode()
     expect([labeled(), (await fresh.client.personality()).traits]).toEqual([fresh.node, traits])
     expect(replaced.oldCode?.projects ?? []).not.toContain(a.node)
-    expect(replaced.oldCode?.validIn).toEqual([a.node])
+    expect(replaced.oldCode?.validIn ?? []).toEqual([])
+    expect((await a.client.volunteers({ state: 'waiting' })).volunteers).toMatchObject([
+      { node: fresh.node, disputed: true },
+    ])
+    await a.client.changeVolunteer(fresh.node, { decision: 'approved' })
     expect([await listSaved(), await listSaved(replaced.code)]).toEqual([undefined, ['a']])
 
     expect((await fresh.client.checkRecovery({ code })).missing).toBe('withdrawn')

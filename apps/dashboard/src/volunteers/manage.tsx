@@ -30,7 +30,8 @@ export function describeFaultyHosts(hosts: readonly string[]): string {
 }
 
 /** The reason and the end of a standing that the volunteer's state does not explain. */
-function describeStanding({ standing, faultyHosts }: VolunteerView): string | undefined {
+function describeStanding({ standing, faultyHosts, disputed }: VolunteerView): string | undefined {
+  if (disputed) return messages.admission.disputed
   if (faultyHosts) return describeFaultyHosts(faultyHosts)
   const reason = lookUp(messages.admission.standings, standing.status)
   return reason && standing.until ? `${reason} ${messages.why.excludedUntil(standing.until)}` : reason
@@ -52,7 +53,7 @@ export function WaitingVolunteers(): JSX.Element | null {
             <Caption
               href={`#volunteer/${volunteer.node}`}
               text={computerName(volunteer.node, volunteerName(volunteer))}
-              note={idBesideName(volunteer)}
+              note={[idBesideName(volunteer), volunteer.disputed && messages.admission.disputed].filter(Boolean).join(' · ') || undefined}
             />
             <Decisions volunteer={volunteer} actions={act} reload={reload} />
           </li>

@@ -70,6 +70,8 @@ const volunteerSchema = z.object({
   invitation: z.string().optional(),
   /** Set if it is the researcher's own: marked so, joined with such an invitation, or a member of the fleet. */
   own: z.literal(true).optional(),
+  /** Set if it waits because it replaced a recovery code that several computers have used. It may be the owner or a thief. */
+  disputed: z.literal(true).optional(),
   /** Set for a site, whose nodes share this entry: how many of them are connected. */
   siteNodes: z.number().int().optional(),
   /** The site's hosts on which a node is excluded for a wrong result, as they name themselves. Omitted if there is none. */

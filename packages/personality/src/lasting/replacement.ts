@@ -41,7 +41,7 @@ const MAX_RETRY_DELAY: Milliseconds = 6 * HOUR
 const nodes = z.array(z.string().transform((id) => id as NodeId))
 /**
  * Each replaced seed, with the projects and holders that have not confirmed the replacement, and those where it stays valid.
- * The projects in `revokedIn` are notified again after each new connection, because a restore may have undone the replacement.
+ * Those that have answered are notified again after each new connection, because a restore or an update may change the answer.
  */
 const stateSchema = z.array(
   z.object({
@@ -108,7 +108,7 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
   /** The former announcement is a claim to the standing, so it is sent only under a consent. */
   async function notify(
     project: NodeId,
-    { seed, at, revokedIn }: Replaced,
+    { seed, at, projects }: Replaced,
   ): Promise<'voided' | 'shared' | undefined> {
     if (!hasLiveConsent(project) || !mesh.isConnected(project) || !mayTry(`${at} ${project}`))
       return undefined
@@ -118,7 +118,7 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
       v: 1,
       former: sign(seed),
       next: sign(personality.genesis().seed),
-      ...(revokedIn.includes(project) && { isRepeat: true }),
+      ...(!projects.includes(project) && { isRepeat: true }),
     })
     return mesh.request(project, REPLACE, request, { maxResponseBytes: 1, signal }).then(
       (response) => (response.byteLength === 0 ? 'voided' : 'shared'),
@@ -150,18 +150,19 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
 
   async function announce(isForUser: boolean): Promise<void> {
     for (const replaced of state.filter(isReplaced)) {
-      const notified = [...replaced.revokedIn, ...replaced.projects]
+      const notified = [...replaced.revokedIn, ...replaced.validIn, ...replaced.projects]
       const outcomes = await Promise.all(
         notified.map(
           async (project) =>
             (await notify(project, replaced)) ??
-            (replaced.revokedIn.includes(project) ? 'voided' : undefined),
+            (replaced.revokedIn.includes(project) ? 'voided' : undefined) ??
+(replaced.validIn.includes(project) ? 'shared' : undefined),
         ),
       )
       const having = (outcome: (typeof outcomes)[number]) =>
         notified.filter((_, i) => outcomes[i] === outcome)
       const holders = await withdraw(replaced, isForUser)
-      const validIn = [...replaced.validIn, ...having('shared')]
+      const validIn = having('shared')
       const next = { ...replaced, projects: having(undefined), holders, validIn, revokedIn: having('voided') }
       if (!isDeepStrictEqual(next, replaced)) save(state.map((one) => (one === replaced ? next : one)))
     }

@@ -23,6 +23,8 @@ export interface MemberRecord {
   readonly aliases?: readonly NodeId[] | undefined
   /** The personalities that no longer move this standing. */
   readonly replaced?: readonly NodeId[] | undefined
+  /** Set from the replacement of a code that several nodes have used until the researcher decides who owns the standing. */
+  readonly isDisputed?: true | undefined
   /** The site whose record applies instead of this one. A site's record names itself. */
   readonly site?: NodeId | undefined
   /** Set once the node is retired, because its standing has moved. */
@@ -36,12 +38,13 @@ export interface MemberRecord {
   readonly inherited?: InheritedTotals | undefined
 }
 
-/** The status that the researcher's decisions impose in every mode, if any. */
+/** The status that the researcher's decisions, or a dispute, impose in every mode, if any. */
 export function imposedStatus(
   record: MemberRecord | undefined,
-): 'admitted' | 'removed' | 'blocked' | undefined {
+): 'admitted' | 'waiting' | 'removed' | 'blocked' | undefined {
   if (record?.decision === 'blocked') return 'blocked'
   if (record?.isForgotten || record?.successor !== undefined) return 'removed'
+  if (record?.isDisputed && record.decision !== 'removed') return 'waiting'
   return record?.decision === 'approved' ? 'admitted' : record?.decision
 }
 
@@ -63,7 +66,8 @@ export function applyDecision(
   if (decision === 'forgotten') {
     // This is the way back for an owner whose stolen computer has replaced the recovery code.
     const revived = record.replaced && { aliases: [...(record.aliases ?? []), ...record.replaced] }
-    return { ...record, ...revived, replaced: undefined, isForgotten: true, removedAfter: invitations }
+    const released = { ...record, ...revived, replaced: undefined, isDisputed: undefined }
+    return { ...released, isForgotten: true, removedAfter: invitations }
   }
   const stack = [...(record.earlier ?? []), ...(record.decision === undefined ? [] : [record.decision])]
   if (decision === null) {
@@ -80,7 +84,7 @@ export function applyDecision(
   }
   // Only `block` blocks, so no undo may end there.
   const earlier = stack.filter((one) => one !== decision && one !== 'blocked')
-  if (decision === 'approved') return { ...record, decision, earlier, isForgotten: undefined }
+  if (decision === 'approved') return { ...record, decision, earlier, isForgotten: undefined, isDisputed: undefined }
   return { ...record, decision, earlier, ...(decision === 'removed' && { removedAfter: invitations }) }
 }
 

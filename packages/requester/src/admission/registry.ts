@@ -268,8 +268,10 @@ export class AdmissionRegistry implements Admission {
     // A volunteer repeats its notice in case this project was restored. A repetition must not move the standing.
     const holder = this.#recordOf(this.holderOf(former.node))
     const valid = personalitiesOf(holder)
-    if (valid.includes(next.personality) || holder.replaced?.includes(former.personality))
-      return valid.includes(former.personality) ? 'shared' : 'voided'
+    if (valid.includes(next.personality) || holder.replaced?.includes(former.personality)) {
+      if (!valid.includes(former.personality)) return 'voided'
+      if (holder.isForgotten || this.holderOf(former.node) !== former.node) return 'shared'
+    }
     this.identify(former, previous)
     const outcome = this.#mover.replace(former, next, previous)
     // The change triggers a backup.
@@ -304,7 +306,7 @@ export class AdmissionRegistry implements Admission {
     const modes = this.#modes()
     return [...new Set([...members.keys(), ...this.#applicants.keys(), ...others])].flatMap((node) => {
       if (this.#unstored.has(node) && !members.has(node)) return []
-      const { name, label, decision, invitation, created, isForgotten, successor, site } =
+      const { name, label, decision, invitation, created, isForgotten, isDisputed, successor, site } =
         this.#recordOf(node)
       if (successor !== undefined || (isForgotten && !includesForgotten && !this.#applicants.has(node)))
         return []
@@ -321,6 +323,7 @@ export class AdmissionRegistry implements Admission {
         invitation,
         isOwn,
         seen,
+        ...(isDisputed && { isDisputed }),
         ...(site && { site, host: this.hostOf(node) }),
       }
     })

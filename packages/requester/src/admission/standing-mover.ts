@@ -38,7 +38,7 @@ export class StandingMover {
     if (claim.since <= last.since && last.since <= latest) return undefined
     const holder = last.node
     const [from, to] = [recordOf(holder), recordOf(claim.node)]
-    if (to.replaced?.includes(claim.personality)) return undefined
+    if (from.isDisputed || to.replaced?.includes(claim.personality)) return undefined
     const isReturn = from.predecessors?.includes(claim.node) === true
     if (from.successor !== undefined || (to.successor !== undefined && !isReturn)) return undefined
     const lineage = [...(to.predecessors ?? []), ...(from.predecessors ?? []), holder]
@@ -82,7 +82,9 @@ export class StandingMover {
     const [from, to] = [recordOf(holder), recordOf(node)]
     if (from.site || to.site)
       throw new AskeeError('admission/not-moved', 'the membership of a site cannot move')
-    if (holder === node || to.successor !== undefined) {
+    // A thief who replaces a stolen code first has retired its owner's computer.
+    const isReturn = from.isDisputed === true && from.predecessors?.includes(node) === true
+    if (holder === node || (to.successor !== undefined && !isReturn)) {
       const text = `${node} has this membership already, or is retired. After a theft, name a new identity that has not used the old recovery code`
       throw new AskeeError('admission/not-moved', text)
     }
@@ -92,17 +94,17 @@ export class StandingMover {
     this.#components.store().writeMove(holder, transferred, node, {
       ...mergeMembers(from.decision === 'blocked' ? applyDecision(from, null, 0) : from, to),
       personality: to.personality && !replaced.includes(to.personality.id) ? to.personality : undefined,
-      predecessors: [...(to.predecessors ?? []), ...(from.predecessors ?? []), holder],
+      predecessors: [...(to.predecessors ?? []), ...(from.predecessors ?? []), holder].filter((one) => one !== node),
       aliases: undefined,
       replaced: [...(to.replaced ?? []), ...replaced],
-      inherited: totals,
+      inherited: isReturn ? subtractTotals(totals, to.earned ?? from.inherited) : totals,
     })
     return holder
   }
 
   /**
-   * Lets `next` move the standing of `former`, and voids `former` if no other node can be its owner. Once a standing has moved,
-   * the owner and a thief look alike: either may have come to this project first.
+   * Voids `former`, and gives its standing to `next`. Once a standing has moved, the owner and a thief look alike, because either
+   * may have come to this project first. It then neither works nor moves until the researcher decides.
    */
   replace(former: PersonalityClaim, next: PersonalityClaim, previous?: PersonalityClaim): ReplacementOutcome {
     const { node } = former
@@ -114,17 +116,19 @@ export class StandingMover {
     if (last.node !== node && replaced.includes(former.personality)) return 'voided'
     const nextNode = this.#storedClaim(next.personality)?.node
     if (record.successor || last.node !== node || (nextNode ?? node) !== node) return 'refused'
-    const isShared = record.predecessors !== undefined || aliases.length > 0
-    if (isShared && nextNode === node) return 'shared'
     if (replaced.length + aliases.length >= MAX_REPLACEMENTS) return 'refused'
-    const changed = isShared
-      ? { aliases: [...aliases, next.personality] }
-      : {
-          personality: { id: next.personality, since: next.since },
-          replaced: [...replaced, former.personality],
-        }
-    store.write(['member', node, { ...record, ...changed }])
-    return isShared ? 'shared' : 'voided'
+    const hasMoved = record.predecessors !== undefined || aliases.length > 0
+    const voided = new Set([...replaced, ...(hasMoved ? personalitiesOf(record) : []), former.personality])
+    voided.delete(next.personality)
+    const changed: MemberRecord = {
+      ...record,
+      personality: { id: next.personality, since: next.since },
+      aliases: undefined,
+      replaced: [...voided],
+      ...(hasMoved && { isDisputed: true }),
+    }
+    store.write(['member', node, changed])
+    return 'voided'
   }
 
   /** Stores a member's first personality, unless another node has it. Other volunteers are recognized as partners. */

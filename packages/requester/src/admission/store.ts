@@ -104,7 +104,7 @@ export class AdmissionStore {
     if (kind === 'policy') return true
     if (kind === 'invitation') return value.secret === null || typeof value.maxMachines === 'number'
     const before = this.members.get(key)
-    return (['decision', 'isForgotten', 'isOwn', 'successor', 'replaced'] as const).some(
+    return (['decision', 'isForgotten', 'isOwn', 'successor', 'replaced', 'isDisputed'] as const).some(
       (field) => value[field] !== before?.[field],
     )
   }

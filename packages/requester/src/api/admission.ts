@@ -55,6 +55,8 @@ export interface Member {
   /** The id of the private invitation with which it joined. */
   readonly invitation: string | undefined
   readonly isOwn: boolean
+  /** Set if it waits for the researcher, because it replaced a recovery code that several computers have used. */
+  readonly isDisputed?: true
   /** The site that it belongs to. A site's own entry names itself. */
   readonly site?: NodeId | undefined
   /** The site's machine on which it runs, by its own report. */
@@ -124,5 +126,5 @@ export interface Admission {
   onChange(listener: (node: NodeId | undefined) => void): () => void
 }
 
-/** `shared`: both personalities move the standing, because it has been on several nodes. `refused`: only the former does. */
+/** `shared`: both personalities move the standing, because the researcher has forgotten the node or it is retired. `refused`: only the former does. */
 export type ReplacementOutcome = 'voided' | 'shared' | 'refused'

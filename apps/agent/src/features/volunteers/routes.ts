@@ -160,6 +160,7 @@ function listVolunteers(components: VolunteerComponents): VolunteerView[] {
       ...(invitation && { invitation }),
       ...(decision === 'approved' && { approved: true }),
       ...(isOwn && { own: true }),
+      ...(member.isDisputed && { disputed: true }),
       ...toTransfersField(transfers.get(node)),
     }
   }

@@ -22,8 +22,13 @@ const DESCRIPTIONS: Readonly<Record<StandingStatusView, string>> = {
     'a computer with its identity has stopped itself, because its disk was copied or reset after it had joined. Its owner sees why with askee alarms. Each copy needs a new, empty data directory, so take disk images before the agent first starts',
 }
 
+const DISPUTE =
+  'it gets no work: it replaced a recovery code that several computers have used, so it may belong to the volunteer or to a thief. ' +
+  'Ask the volunteer for the ID. If it is this one: askee volunteers approve VOLUNTEER\nIf it is another: askee volunteers move VOLUNTEER OTHER'
+
 /** Describes a standing to the researcher: its reason, its end and the command that changes it. */
-export function describeStanding({ status, until, command }: StandingView): string {
+export function describeStanding({ status, until, command }: StandingView, isDisputed = false): string {
+  if (isDisputed && status === 'waiting') return makeCommandsPasteable(DISPUTE)
   // Another copy of a stopped computer may still work.
   const mayWork = status === 'admitted' || status === 'probation' || status === 'stopped'
   const end = until === null ? '' : ` until ${formatUtcMinute(until)}`

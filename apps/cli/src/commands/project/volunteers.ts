@@ -110,10 +110,10 @@ function formatVolunteers({ totals, matches, volunteers }: VolunteerPageView, of
   const end = offset + volunteers.length
   const next = end < matches ? `; for the next page, add --offset ${end}` : ''
   const position = volunteers.length < matches ? `\n${offset + 1} to ${end} of ${matches}${next}` : ''
-  const standings = volunteers.flatMap(({ node, standing, faultyHosts }) =>
+  const standings = volunteers.flatMap(({ node, standing, faultyHosts, disputed }) =>
     standing.status === 'admitted'
       ? []
-      : `\n\n${node}: ${faultyHosts ? escapeTerminalText(describeFaultyHosts(faultyHosts)) : describeStanding(standing)}`,
+      : `\n\n${node}: ${faultyHosts ? escapeTerminalText(describeFaultyHosts(faultyHosts)) : describeStanding(standing, disputed)}`,
   )
   const transfers = volunteers
     .flatMap(({ node, transfers = [] }) =>

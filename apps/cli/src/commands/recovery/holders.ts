@@ -72,7 +72,7 @@ export function listCodeWarnings({ dependsOn, oldCode, names }: LastingFragmentV
     projects.length > 0 &&
       `The replaced code can still take your place in: ${listNodes(projects, names)}. Askee tells the project once it is online and has your consent.`,
     validIn.length > 0 &&
-      `The replaced code stays valid beside the new one in: ${listNodes(validIn, names)}. Your membership there has been on several computers, so the project cannot tell which is yours. To shut out a thief: askee help volunteers/new-computer#my-recovery-code-was-stolen`,
+      `The replaced code stays valid beside the new one in: ${listNodes(validIn, names)}. The project runs Askee 0.7.0 or older, or your membership there is not on this computer. To shut out a thief: askee help volunteers/new-computer#my-recovery-code-was-stolen`,
     holders.length > 0 &&
       `The replaced code may still find a copy at: ${listNodes(holders, names)}. Askee keeps trying to withdraw it.`,
   ].flatMap((warning) => warning || [])
