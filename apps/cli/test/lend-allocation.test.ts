@@ -1,16 +1,17 @@
-import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { MIB } from '@askee/core/units'
 import { instrumentInThread, LARGE_MODULE_BYTES } from '@askee/wasm'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { detectSlotLimits, openRuntimeCache, parseSlurmTime } from '../src/commands/lend/lend-allocation.ts'
+import { detectSlotLimits, parseSlurmTime } from '../src/commands/lend/lend-allocation.ts'
+import { openProgramCache } from '../src/commands/lend/program-cache.ts'
 
 vi.mock('../src/terminal/output.ts')
 vi.mock('node:os', async (original) => ({ ...(await original<object>()), availableParallelism: () => 64 }))
 vi.mock('@askee/wasm', async (original) => ({
   ...(await original<object>()),
-  instrumentInThread: vi.fn(async (bytes: Uint8Array) => ({ bytes: bytes.slice(0, 1) })),
+  instrumentInThread: vi.fn(async (bytes: Uint8Array) => ({ bytes: bytes.slice(0, 2 * 2 ** 20 + 1) })),
 }))
 
 let folder: string
@@ -45,17 +46,33 @@ it("OPS-5 reads an HTCondor slot's limits, and skips expressions", () => {
 
 it('OPS-5 nodes that start together instrument a runtime once for each set of options', async () => {
   const runtime = new Uint8Array(LARGE_MODULE_BYTES).fill(7)
-  const nodes = [true, true, true, false].map((checkpoints) => openRuntimeCache()?.(runtime, { checkpoints }))
+  const nodes = [true, true, true, false].map((checkpoints) => openProgramCache()?.(runtime, { checkpoints }))
   expect((await Promise.all(nodes)).map((result) => result?.bytes[0])).toEqual([7, 7, 7, 7])
   expect(instrumentInThread).toHaveBeenCalledTimes(2)
   expect(readdirSync(folder).filter((name) => name.startsWith('converted-'))).toHaveLength(2)
 })
 
+it('CON-5 leaves a program only encrypted, for a later node that receives the same program', async () => {
+  const secret = 'an unpublished method '
+  const program = Buffer.alloc(LARGE_MODULE_BYTES, secret)
+  const first = await openProgramCache()?.(program)
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) =>
+    entry.isFile(),
+  )
+  const stored = Buffer.concat(files.map(({ parentPath, name }) => readFileSync(join(parentPath, name))))
+  expect([stored.byteLength > 2 * MIB, stored.includes(secret)]).toEqual([true, false])
+  vi.mocked(instrumentInThread).mockClear()
+  const second = await openProgramCache()?.(program)
+  expect(Buffer.compare(second!.bytes, first!.bytes)).toBe(0)
+  expect(Buffer.from(second!.bytes).includes(secret)).toBe(true)
+  expect(instrumentInThread).not.toHaveBeenCalled()
+})
+
 it.skipIf(process.platform === 'win32')('OPS-5 uses no cache that other users can write to', () => {
   chmodSync(folder, 0o777)
-  expect(openRuntimeCache()).toBeUndefined()
+  expect(openProgramCache()).toBeUndefined()
   vi.stubEnv('ASKEE_CACHE', join(folder, 'below'))
-  expect(openRuntimeCache()).toBeUndefined()
+  expect(openProgramCache()).toBeUndefined()
 })
 
 it.each([

@@ -1,15 +1,7 @@
-import { mkdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { availableParallelism, totalmem } from 'node:os'
-import { dirname } from 'node:path'
-import { type Milliseconds, systemTimers, type Timestamp } from '@askee/core'
+import type { Milliseconds, Timestamp } from '@askee/core'
 import { DAY, HOUR, MIB, MINUTE, SECOND } from '@askee/core/units'
-import { toolchainCachePath } from '@askee/toolchain/cache'
-import type { instrumentInThread } from '@askee/wasm'
-import { printNote } from '../../terminal/output.ts'
-
-/** How long a node waits for another that is preparing the same module. A scheduler may have suspended that one. */
-const CACHE_TIMEOUT = 5 * MINUTE
-const STICKY = 0o1000
 
 /** The limits of a batch job or a container. A limit that is not known is infinite. @internal */
 export interface SlotLimits {
@@ -68,48 +60,4 @@ function lowest(...values: (string | number | undefined)[]): number {
 function readClassAd(path: string | undefined): Partial<Record<string, string>> {
   const lines = path ? readFileSync(path, 'utf8').matchAll(/^(\w+) = (.*)$/gm) : []
   return Object.fromEntries([...lines].map(([, name = '', value]) => [name.toLowerCase(), value]))
-}
-
-/**
- * Returns a function that instruments each large module once for all of this user's nodes, in the cache of `askee run`.
- * Returns undefined if another user could replace a module there.
- * @internal
- */
-export function openRuntimeCache(): typeof instrumentInThread | undefined {
-  const folder = toolchainCachePath()
-  if (!isPrivateFolder(folder))
-    return void printNote(
-      `warning: runtimes are not cached: only this user may write to ${folder} and its parents. ASKEE_CACHE names another folder`,
-    )
-  return async (bytes, options = {}, signal) => {
-    const { instrumentInThread, LARGE_MODULE_BYTES } = await import('@askee/wasm')
-    let own: ReturnType<typeof instrumentInThread> | undefined
-    const instrument = () => {
-      own ??= instrumentInThread(bytes, options, signal)
-      return own
-    }
-    if (bytes.byteLength < LARGE_MODULE_BYTES) return instrument()
-    const { convertModuleWithCache } = await import('@askee/jobs')
-    const cached = convertModuleWithCache(bytes, options, 'for borrowed nodes', instrument, () => {})
-    const late = Promise.withResolvers<void>()
-    const cancel = systemTimers.after(CACHE_TIMEOUT, late.resolve)
-    return Promise.race([cached, late.promise.then(instrument)]).finally(cancel)
-  }
-}
-
-/** Whether no other user can change the folder's content, or replace the folder. */
-function isPrivateFolder(folder: string): boolean {
-  try {
-    mkdirSync(folder, { recursive: true, mode: 0o700 })
-    if (process.platform === 'win32') return true
-    const isSafe = (path: string, isParent: boolean): boolean => {
-      const { uid, mode } = statSync(path)
-      const isClosed = (mode & 0o022) === 0 || (isParent && (mode & STICKY) !== 0)
-      const parent = dirname(path)
-      return [0, process.geteuid?.()].includes(uid) && isClosed && (parent === path || isSafe(parent, true))
-    }
-    return isSafe(folder, false) && isSafe(realpathSync(folder), false)
-  } catch {
-    return false
-  }
 }

@@ -25,7 +25,8 @@ import { createExecutorOption, createIntegerParser, createNetworkKindOption } fr
 import { resolveInvitation } from '../volunteer/join.ts'
 import { formatReason } from '../volunteer/reasons.ts'
 import { createEvictionSignal } from './eviction.ts'
-import { detectSlotLimits, openRuntimeCache, parseSlurmTime } from './lend-allocation.ts'
+import { detectSlotLimits, parseSlurmTime } from './lend-allocation.ts'
+import { openProgramCache } from './program-cache.ts'
 
 /** The memory that the agent itself needs. Tasks get the rest. */
 const AGENT_BYTES = 256 * MIB
@@ -184,7 +185,7 @@ function fitToSlot(options: LendOptions) {
     allocation: {
       memoryBytes: memoryBytes - AGENT_BYTES,
       endsAt,
-      instrument: options.cache ? openRuntimeCache() : undefined,
+      instrument: options.cache ? openProgramCache() : undefined,
     },
   } satisfies Partial<AgentInit>
 }
