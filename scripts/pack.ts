@@ -14,6 +14,7 @@ import { parseArgs } from 'node:util'
 import { renameWithRetrySync } from '@askee/core'
 import { create } from 'tar'
 import { ROOT, SQLITE_PACKAGE } from './bundling.ts'
+import { buildsForWindows, buildWindowsCommand } from './installer/native.ts'
 import { relinkPage, TOP_PAGES } from './packed-pages.ts'
 import { compressSqliteSource, keepSqliteFor, SQLITE_PLATFORMS } from './sqlite.ts'
 import { createShrinkwrap, PLATFORM_DEPENDENCIES } from './third-party.ts'
@@ -48,6 +49,10 @@ writeFileSync(join(FOLDER, 'package.json'), `${JSON.stringify(published, null, 2
 // npm 12 reads only the first file. Released updaters compare the second.
 for (const file of ['package-lock.json', 'npm-shrinkwrap.json'])
   writeFileSync(join(FOLDER, file), `${JSON.stringify(createShrinkwrap(published), null, 2)}\n`)
+if (values.platform?.startsWith('win32-') ?? buildsForWindows()) {
+  const script = `node_modules/askee/${published.bin.askee}`.replaceAll('/', '\\')
+  buildWindowsCommand(join(FOLDER, 'lib/apps/cli/bin/askee.exe'), '', script)
+}
 const root = process.env.ASKEE_RELEASE_ROOT
 if (root !== undefined) cpSync(root, join(FOLDER, 'lib/apps/cli/release-root.json'))
 for (const file of [...TOP_PAGES, 'LICENSE-APACHE', 'LICENSE-MIT'])

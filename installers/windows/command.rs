@@ -1,9 +1,9 @@
-//! `askee.exe`, the command of the Windows installer. It starts the installed Node with Askee's script, as
-//! `askee.cmd` does, but without cmd.exe, which would run the text after an `&` in an argument.
+//! `askee.exe`, the command on Windows. It starts Node with Askee's script, as `askee.cmd` does, but without cmd.exe,
+//! which would run the text after an `&` in an argument.
 //!
-//! `scripts/installer/native.ts` compiles it, and sets the two paths within the app's folder.
+//! `scripts/installer/native.ts` compiles it, and sets the paths of both. Node's is empty for an npm installation.
 
-use std::env::{args_os, var_os};
+use std::env::{args_os, current_exe, var_os};
 use std::ffi::c_void;
 use std::os::windows::io::AsRawHandle;
 use std::path::PathBuf;
@@ -46,18 +46,36 @@ fn main() {
 
 /// Runs the command and returns its exit code.
 fn run() -> io::Result<i32> {
-    let base = var_os("LOCALAPPDATA").map(PathBuf::from).filter(|path| path.is_absolute());
-    let folder = base.ok_or(io::Error::other("LOCALAPPDATA must name the folder with Askee"))?.join(FOLDER);
-    let node = folder.join(env!("ASKEE_NODE"));
+    let (node, script) = locate()?;
     // SAFETY: the handler is valid for the life of the process.
     unsafe { SetConsoleCtrlHandler(wait_for_node, 1) };
     let mut child = Command::new(&node)
-        .arg(folder.join(env!("ASKEE_SCRIPT")))
+        .arg(script)
         .args(args_os().skip(1))
         .spawn()
         .map_err(|error| io::Error::other(format!("cannot start {}: {error}", node.display())))?;
     end_with_this_process(&child);
     Ok(child.wait()?.code().unwrap_or(1))
+}
+
+/// Returns the paths of Node and of Askee's script.
+fn locate() -> io::Result<(PathBuf, PathBuf)> {
+    match (env!("ASKEE_NODE"), env!("ASKEE_SCRIPT")) {
+        ("", script) => {
+            let command = current_exe()?;
+            let script = command.with_file_name(script);
+            if !script.exists() {
+                return Err(io::Error::other(format!("npm has removed Askee, so delete {}", command.display())));
+            }
+            // Rust searches this program's folder and then PATH, but not the current folder.
+            Ok(("node.exe".into(), script))
+        }
+        (node, script) => {
+            let base = var_os("LOCALAPPDATA").map(PathBuf::from).filter(|path| path.is_absolute());
+            let folder = base.ok_or(io::Error::other("LOCALAPPDATA must name the folder with Askee"))?.join(FOLDER);
+            Ok((folder.join(node), folder.join(script)))
+        }
+    }
 }
 
 /// Node receives the console's events too, and decides when to exit.

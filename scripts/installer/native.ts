@@ -58,8 +58,8 @@ export function crossBuildForWindows(profile: 'release' | 'dev'): string | undef
 
 /**
  * Compiles the command `askee.exe`, and returns whether that succeeded. It prints a warning if not.
- * @param node the Windows path of Node within the app's folder
- * @param script the same for Askee's script
+ * @param node the Windows path of Node within the app's folder. It is empty for npm, whose command uses the system's Node
+ * @param script the path of Askee's script within that folder, or within the command's own for npm
  */
 export function buildWindowsCommand(output: string, node: string, script: string): boolean {
   const target = process.platform === 'win32' && process.arch === 'x64' ? [] : addWindowsTarget()
@@ -72,10 +72,15 @@ export function buildWindowsCommand(output: string, node: string, script: string
   })
   if (status === 0) return true
   process.stderr.write(
-    'This installer lacks askee.exe, so cmd.exe interprets the arguments of its command. ' +
+    'This build lacks askee.exe, so cmd.exe interprets the arguments of its command. ' +
       'Building it needs Rust, and outside Windows MinGW (Debian: gcc-mingw-w64-x86-64).\n',
   )
   return false
+}
+
+/** Whether this computer has the tools for Windows programs, or is expected to have them. */
+export function buildsForWindows(): boolean {
+  return process.platform === 'win32' || spawnSync('x86_64-w64-mingw32-gcc', ['--version']).status === 0
 }
 
 /** Installs Rust's standard library for Windows if possible, and returns the options that select it. */

@@ -38,6 +38,11 @@ if (npm !== undefined || starter !== undefined) {
   }, 1000).unref()
 }
 
+if (process.platform === 'win32') {
+  const { installWindowsCommand } = await import('./windows-command.js')
+  installWindowsCommand(import.meta.dirname)
+}
+
 const major = Number.parseInt(process.versions.node, 10)
 if (major === 26) {
   const { run } = await import('./bundle.js')
