@@ -53,7 +53,11 @@ export function WaitingVolunteers(): JSX.Element | null {
             <Caption
               href={`#volunteer/${volunteer.node}`}
               text={computerName(volunteer.node, volunteerName(volunteer))}
-              note={[idBesideName(volunteer), volunteer.disputed && messages.admission.disputed].filter(Boolean).join(' · ') || undefined}
+              note={
+                [idBesideName(volunteer), volunteer.disputed && messages.admission.disputed]
+                  .filter(Boolean)
+                  .join(' · ') || undefined
+              }
             />
             <Decisions volunteer={volunteer} actions={act} reload={reload} />
           </li>

@@ -156,7 +156,7 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
           async (project) =>
             (await notify(project, replaced)) ??
             (replaced.revokedIn.includes(project) ? 'voided' : undefined) ??
-(replaced.validIn.includes(project) ? 'shared' : undefined),
+            (replaced.validIn.includes(project) ? 'shared' : undefined),
         ),
       )
       const having = (outcome: (typeof outcomes)[number]) =>

@@ -84,7 +84,8 @@ export function applyDecision(
   }
   // Only `block` blocks, so no undo may end there.
   const earlier = stack.filter((one) => one !== decision && one !== 'blocked')
-  if (decision === 'approved') return { ...record, decision, earlier, isForgotten: undefined, isDisputed: undefined }
+  if (decision === 'approved')
+    return { ...record, decision, earlier, isForgotten: undefined, isDisputed: undefined }
   return { ...record, decision, earlier, ...(decision === 'removed' && { removedAfter: invitations }) }
 }
 

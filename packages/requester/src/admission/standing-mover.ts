@@ -94,7 +94,9 @@ export class StandingMover {
     this.#components.store().writeMove(holder, transferred, node, {
       ...mergeMembers(from.decision === 'blocked' ? applyDecision(from, null, 0) : from, to),
       personality: to.personality && !replaced.includes(to.personality.id) ? to.personality : undefined,
-      predecessors: [...(to.predecessors ?? []), ...(from.predecessors ?? []), holder].filter((one) => one !== node),
+      predecessors: [...(to.predecessors ?? []), ...(from.predecessors ?? []), holder].filter(
+        (one) => one !== node,
+      ),
       aliases: undefined,
       replaced: [...(to.replaced ?? []), ...replaced],
       inherited: isReturn ? subtractTotals(totals, to.earned ?? from.inherited) : totals,
