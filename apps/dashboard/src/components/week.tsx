@@ -83,6 +83,16 @@ export function WeekScheduleGrid(props: {
           </label>
         ))}
       </div>
+      <p class="week-key quiet small">
+        <span>
+          <i class="work" />
+          {messages.rules.allowed}
+        </span>
+        <span>
+          <i />
+          {messages.rules.forbidden}
+        </span>
+      </p>
       {/* Chromium 83 cannot lay out a fieldset as a grid. */}
       <div class="week">
         {LABELED_HOURS.map((hour) => (
@@ -125,16 +135,6 @@ export function WeekScheduleGrid(props: {
           </div>
         ))}
       </div>
-      <p class="week-key quiet small">
-        <span>
-          <i class="work" />
-          {messages.rules.allowed}
-        </span>
-        <span>
-          <i />
-          {messages.rules.forbidden}
-        </span>
-      </p>
     </fieldset>
   )
 }
