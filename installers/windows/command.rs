@@ -72,7 +72,8 @@ fn locate() -> io::Result<(PathBuf, PathBuf)> {
         }
         (node, script) => {
             let base = var_os("LOCALAPPDATA").map(PathBuf::from).filter(|path| path.is_absolute());
-            let folder = base.ok_or(io::Error::other("LOCALAPPDATA must name the folder with Askee"))?.join(FOLDER);
+            let folder =
+                base.ok_or(io::Error::other("LOCALAPPDATA must name the folder with Askee"))?.join(FOLDER);
             Ok((folder.join(node), folder.join(script)))
         }
     }

@@ -9,7 +9,7 @@ import { deserialize, serialize } from 'node:v8'
 import { systemRandom, systemTimers } from '@askee/core'
 import { MIB, MINUTE } from '@askee/core/units'
 import { toolchainCachePath } from '@askee/toolchain/cache'
-import type { InstrumentedModule, instrumentInThread } from '@askee/wasm'
+import type { instrumentInThread } from '@askee/wasm'
 import { printNote } from '../../terminal/output.ts'
 
 /** How long a node waits for another that is preparing the same module. A scheduler may have suspended that one. */
@@ -18,6 +18,7 @@ const STICKY = 0o1000
 const CIPHER = 'aes-256-gcm'
 const NONCE_BYTES = 12
 
+type InstrumentedModule = Awaited<ReturnType<typeof instrumentInThread>>
 type SealedModule = Readonly<Record<'nonce' | 'bytes' | 'tag', Uint8Array>>
 
 /**
