@@ -173,6 +173,18 @@ export function environ_get(pointers: u32, texts: u32): i32 {
   return list(ENVIRONMENT, pointers, texts)
 }
 
+/** Whether the task's environment has a variable of this name. */
+export function hasVariable(name: u32, length: u32): bool {
+  let at = heapBase + header + headerField(ENVIRONMENT + 4)
+  for (let left = headerField(ENVIRONMENT); left > 0; left--) {
+    let same: u32 = 0
+    while (same < length && load<u8>(at + same) == load<u8>(name + same)) same++
+    if (same == length && load<u8>(at + same) == 0x3d /* = */) return true
+    while (load<u8>(at++) != 0);
+  }
+  return false
+}
+
 function listSizes(which: u32, count: u32, bytes: u32): i32 {
   store<u32>(count, headerField(which))
   store<u32>(bytes, headerField(which + 8))

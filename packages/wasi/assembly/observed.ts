@@ -1,5 +1,5 @@
 /** The entry point of the adapter. It wraps the functions whose calls an observed program reports. */
-import { run_described } from './adapter'
+import { environ_sizes_get as measureEnvironment, hasVariable, run_described } from './adapter'
 import { clock_time_get as readClock } from './clock'
 import { getInode, RIGHT_READ } from './descriptors'
 import { BADF, NOENT, OK } from './errno'
@@ -21,6 +21,12 @@ export * from './adapter'
 const REALTIME_CLOCK: i32 = 0
 /** A nonstandard lookup flag, with which `path_open` reports a missing variable, or a removed one if `how` is 1. `askee cc` uses it. */
 const REPORT_VARIABLE: i32 = 1 << 29
+/**
+ * With these in its second argument, `environ_sizes_get` announces that the program reads or changes the variable that the first
+ * names. The other bits may have the name's length. packages/wasm/src/module/variable-hooks.ts inserts the calls.
+ */
+const READS_VARIABLE: u32 = 0xe000_0000
+const CHANGES_VARIABLE: u32 = 0xf000_0000
 
 /** Whether the last lookup was an `lstat` that missed a new path. Go makes one before each rename, only to refuse a folder. */
 let hasProbed: bool = false
@@ -34,6 +40,14 @@ export function run_observed(): void {
 export function clock_time_get(clock: i32, precision: u64, result: u32): i32 {
   if (clock == REALTIME_CLOCK) reportDate()
   return readClock(clock, precision, result)
+}
+
+export function environ_sizes_get(name: u32, action: u32): i32 {
+  if (action < READS_VARIABLE) return measureEnvironment(name, action)
+  let length = action & ~CHANGES_VARIABLE
+  if (length == 0) while (name != 0 && load<u8>(name + length) != 0 && load<u8>(name + length) != 0x3d /* = */) length++
+  if (length > 0 && !hasVariable(name, length)) reportVariable(name, length, action >= CHANGES_VARIABLE)
+  return OK
 }
 
 export function fd_readdir(fd: i32, buffer: u32, length: u32, cookie: u64, result: u32): i32 {

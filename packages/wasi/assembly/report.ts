@@ -24,8 +24,7 @@ const IS_FINAL: u32 = 8
 const MISSED: u64 = 0x2d_6465_7373_696d // "missed-"
 const MADE: u64 = 0x2d_6564_616d // "made-"
 const LISTED: u64 = 0x2d_6465_7473_696c // "listed-"
-const VARIABLES: u64 = 0x656c_6261_6972_6176 // "variable"
-const VARIABLES_END: u64 = 0x2d73 // "s-"
+const GETENV: u64 = 0x2d_766e_6574_6567 // "getenv-"
 const DATE: u64 = 0x6574_6164 // "date"
 const STDIN: u64 = 0x6e_6964_7473 // "stdin"
 const FOLDER_START: u64 = 0x2d_6565_6b73_612e // ".askee-"
@@ -81,7 +80,7 @@ export function reportVariable(name: u32, length: u32, isRemoved: bool): void {
   // Unlike a name, a path begins with a slash.
   setName(name, length)
   if (isRemoved) addFlag(recordName(), IS_REMOVED)
-  else reportOnce(recordName(), VARIABLES, IS_MISSED)
+  else reportOnce(recordName(), GETENV, IS_MISSED)
 }
 
 /** The program has created a file as `touch` does. The path is missed only if it reads that file while it is empty. */
@@ -160,9 +159,7 @@ function recordName(): u32 {
 
 function writeFinding(kind: u64, record: u32): void {
   const length = getField(record, ENTRY_NAME_LENGTH)
-  const isLong = kind == VARIABLES
-  beginFinding(kind, 2 * length + (isLong ? 2 : 0))
-  if (isLong) writeText(VARIABLES_END)
+  beginFinding(kind, 2 * length)
   for (let at: u32 = 0; at < length; at++) writeHexByte(load<u8>(heapBase + record + ENTRY_NAME + at))
 }
 

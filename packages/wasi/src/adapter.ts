@@ -8,6 +8,7 @@ import {
   withoutCustomSections,
   withRelocatedStack,
   withSnapshotEntry,
+  withVariableHooks,
 } from '@askee/wasm'
 
 export const WASI_IMPORT_MODULE_NAME = 'wasi_snapshot_preview1'
@@ -56,7 +57,8 @@ export async function linkAdapter(
       : { size: 'memory_size_below_stack', grow: 'memory_grow_above_stack' }
   const wrapped = moved ?? withSnapshotEntry(program)
   const isPython = moved === undefined && wrapped !== program
-  const bare = withMergedDataSegments(withoutCustomSections(wrapped))
+  const hooked = input === 'observed' ? withVariableHooks(wrapped) : wrapped
+  const bare = withMergedDataSegments(withoutCustomSections(hooked))
   const top = findExposedStackTop(moved ?? program)
   // A stack that stays in place is only known to have the linker's default size.
   const stackBytes = (moved === undefined ? 1 : STACK_PAGES) * PAGE_BYTES

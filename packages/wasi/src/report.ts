@@ -7,7 +7,15 @@
 const MAX_REPORTED_PATHS = 10_000
 /** Matches the name of a finding. A path is in hexadecimal. */
 const FINDING =
-  /^\.askee-report\/(?:(date|clock|stdin)|(missed|made|listed|moved|left|variables)-((?:[0-9a-f]{2}){1,500}))$/
+  /^\.askee-report\/(?:(date|clock|stdin)|(missed|made|listed|moved|left|variables|getenv)-((?:[0-9a-f]{2}){1,500}))$/
+/** The variables that compiled programs' libraries read. A task has its own locale, time zone, folders and terminal. */
+const LIBRARY_VARIABLE = new RegExp(
+  `^(?:${[
+    '(?:ASKEE|FORT|LC|RUST)_.*|NO_STOP_MESSAGE|DEFAULT_UTF8|GODEBUG|GOROOT|GOTRACEBACK',
+    'LANG|LANGUAGE|NLSPATH|MSGVERB|TZ|ZONEINFO|PWD|TMPDIR|TMP|TEMP|TEMPDIR',
+    'TERM|COLORTERM|COLUMNS|LINES|NO_COLOR|CLICOLOR|CLICOLOR_FORCE|CI',
+  ].join('|')})$`,
+)
 
 /** It comes from volunteers. Relative paths start at the task's folder. */
 export interface TaskReport {
@@ -48,7 +56,8 @@ export function extractReport<File extends { readonly path: string }>(
     else if (clock !== undefined) report.readDate = clock === 'date' ? 'yes' : (report.readDate ?? 'possibly')
     // A compiled program may test for a folder before it creates it.
     else if (kind === 'made') found.missed.delete(hex)
-    else found[kind as keyof typeof found].add(hex)
+    else if (kind !== 'getenv') found[kind as keyof typeof found].add(hex)
+    else if (!LIBRARY_VARIABLE.test(Buffer.from(hex, 'hex').toString())) found.variables.add(hex)
   }
   for (const [field, paths] of Object.entries(found)) {
     if (paths.size === 0) continue
