@@ -31,6 +31,9 @@ const FORMATTED =
 const TYPOGRAPHIC = /^(?:[−–][\d.,]+|[－．]?[０-９][０-９．]*)$/
 /** Matches the negative numbers of accounting, (2.5) and 2.5-, and estimates such as <0.5. */
 const ANNOTATED = /^(?:\([\d.]+\)|[\d.]+-|(?:[<>≤≥~≈]|about|ca\.) ?[\d.]+)$/
+const MISSING_VALUE = /^(?:NA|N\/A|n\.[ad]\.|NULL|[-?])$/i
+/** Matches the other cells that stand in a column of numbers. */
+const LIKE_A_NUMBER = /^(?:[-+]?inf|nan|none|\.|\d+%)$/i
 
 export interface JobOptions extends InputOptions, TableOptions {
   readonly params?: string
@@ -268,7 +271,7 @@ function usedColumn(
   }
   const empty = texts.indexOf('')
   if (empty >= 0) emit(warning('empty-cell', `${where(empty)}: the cell is empty`))
-  const absent = texts.findIndex((text) => /^(?:NA|N\/A|n\.[ad]\.|NULL|[-?])$/i.test(text))
+  const absent = texts.findIndex((text) => MISSING_VALUE.test(text))
   if (absent >= 0 && !options.literal && cells.some(({ text }) => Number(text)))
     emit(warning('empty-cell', `${where(absent)}: a program may read ${texts[absent]} as 0`))
   const annotated = texts.findIndex((text) => ANNOTATED.test(text))
@@ -283,10 +286,15 @@ function usedColumn(
   return cells
 }
 
-/** Whether the first row has only text, and another has a number. */
+/** Whether the first row has only names, and another has a number. */
 function hasEvidentHeader({ columns, rows }: ParameterTable): boolean {
   const isNumber = (cell: string): boolean => !Number.isNaN(Number(cell || 'empty'))
-  return !columns.some(isNumber) && rows.some(({ cells }) => cells.some(isNumber))
+  // Only the first column often lacks a name.
+  const isData = (cell: string, index: number): boolean =>
+    isNumber(cell) ||
+    [MISSING_VALUE, LIKE_A_NUMBER, ANNOTATED].some((pattern) => pattern.test(cell)) ||
+    (index > 0 && cell === `column${index + 1}`)
+  return !columns.some(isData) && rows.some(({ cells }) => cells.some(isNumber))
 }
 
 /** The first row may be data if no argument names a column, and would then be lost. */
