@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { rmSync, utimesSync } from 'node:fs'
 import { digestOf, utf8 } from '@askee/core'
 import { encodeProgramInput } from '@askee/wasi'
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { ARGUMENT_PRINTER_PROGRAM, createResearcherFixture } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
@@ -39,6 +39,16 @@ it('WSM-12 equal inputs get other seeds and seconds of today, and other seeds in
   rmSync(at('out'), { recursive: true })
   await run(['a'])
   expect(new Set(sent().map(({ seed }) => seed)).size).toBe(4)
+})
+
+it('WSM-12 a new job of the same program shares no second with the last', async () => {
+  vi.useFakeTimers({ toFake: ['Date'], now: new Date().setHours(12) })
+  onTestFinished(() => void vi.useRealTimers())
+  const { run, at, sent } = await createFixture({ a: '1', b: '1', c: '1' })
+  await run(['a', 'b', 'c'])
+  rmSync(at('out'), { recursive: true })
+  await run(['a', 'b', 'c'])
+  expect(sent().map(({ second }) => second - Math.floor(Date.now() / 1000))).toEqual([0, 1, 2, 3, 4, 5])
 })
 
 it('WSM-12 a task that is sent again has the seed and the date that its folder stores', async () => {

@@ -2,13 +2,20 @@
  * What a task takes from the moment at which it is first run: random numbers, the date and the time zone. They are stored with
  * the task and are no part of its key, so a continued job keeps its results, and a repetition gives the same output.
  */
-import { systemClock, systemRandom, toHex } from '@askee/core'
+import { createHash } from 'node:crypto'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { orUndefined, systemClock, systemRandom, toHex } from '@askee/core'
+import { toolchainCachePath } from '@askee/toolchain/cache'
+import { z } from 'zod'
 import type { RunRecordEntry } from '../results/record.ts'
 import { findTimeZone } from './time-zone.ts'
 
 export type TaskConditions = Omit<NonNullable<RunRecordEntry['conditions']>, 'work'>
 
 const SECOND_MS = 1000
+/** The digest of each program's path, and the end of the time that its tasks have. */
+const reservationsSchema = z.array(z.tuple([z.string(), z.number()]))
 
 /**
  * Returns the start date of each task, by its index. Programs seed their random numbers with the time in seconds, so each task
@@ -21,22 +28,43 @@ export function spreadDates(now: number, count: number): (index: number) => numb
   return (index) => Math.floor(first + index * interval)
 }
 
+/** Returns the first moment of today that no earlier job of a program has given to a task, and reserves `count` seconds from it. */
+function reserveSeconds(program: string, now: number, count: number): number {
+  const [key, path] = [
+    createHash('sha256').update(program).digest('hex'),
+    join(toolchainCachePath(), 'task-dates.json'),
+  ]
+  const stored = orUndefined(() => reservationsSchema.parse(JSON.parse(readFileSync(path, 'utf8'))))
+  const ends = new Map(stored?.filter(([, end]) => end > now))
+  const midnight = new Date(now).setHours(24, 0, 0, 0)
+  const first = Math.min(ends.get(key) ?? now, midnight - 1)
+  ends.set(key, Math.min(first + count * SECOND_MS, midnight))
+  orUndefined(() => {
+    mkdirSync(toolchainCachePath(), { recursive: true })
+    writeFileSync(path, JSON.stringify([...ends]))
+  })
+  return first
+}
+
 /** Gives the tasks of one command their conditions. */
 export class ConditionSource {
   readonly #now = systemClock.now()
-  readonly #dateOf: (index: number) => number
+  readonly #reserve: () => (index: number) => number
+  #dateOf: ((index: number) => number) | undefined
   /** The start of the earlier tasks, in seconds. */
   readonly #taken: ReadonlySet<number>
   readonly #zone = findTimeZone()
   #next = 0
 
-  constructor(count: number, earlier: Iterable<RunRecordEntry> = []) {
+  /** @param program the program's local path */
+  constructor(program: string, count: number, earlier: Iterable<RunRecordEntry> = []) {
     const dates = [...earlier].flatMap(({ conditions }) => conditions?.date ?? [])
     this.#taken = new Set(dates.filter((date) => this.#isToday(date)).map(toSeconds))
-    this.#dateOf = spreadDates(this.#now, count + this.#taken.size)
+    this.#reserve = () => spreadDates(reserveSeconds(program, this.#now, count), count + this.#taken.size)
   }
 
   create(): TaskConditions {
+    this.#dateOf ??= this.#reserve()
     let date = this.#dateOf(this.#next++)
     // More tasks than the day has seconds must share some.
     while (this.#taken.has(toSeconds(date)) && this.#dateOf(1) - this.#dateOf(0) === SECOND_MS)

@@ -76,6 +76,8 @@ interface Destination {
 export class TaskCommandBuilder {
   /** The path of the script, or the program's name if there is no script. */
   readonly name: string
+  /** Identifies the program among those of this computer. */
+  readonly location: string
   readonly common: CommonFiles
   readonly parameters: readonly string[]
   /** Identifies what the program can see of the order of its files' times. Empty if that is nothing. */
@@ -98,6 +100,7 @@ export class TaskCommandBuilder {
       )
     this.#init = init
     this.name = init.program.script ?? init.program.args[0] ?? ''
+    this.location = resolve(init.context.root, this.name)
     this.common = init.common
     this.parameters = init.parameters
     this.identifyFileOrder = init.readsFileTimes ? createOrderIdentifier(init.common.times) : () => ''

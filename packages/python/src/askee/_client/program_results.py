@@ -6,6 +6,7 @@ that earlier runs of the script have left, and then those of the inputs that thi
 """
 
 import collections
+import datetime
 import os
 import time
 import warnings
@@ -31,6 +32,8 @@ from .sent_files import UnsentPaths
 
 #: Warnings name the script's line, whichever of this package's functions lie between.
 _PACKAGE_FOLDER = str(Path(__file__).parents[1])
+#: For each program, the end of the time that its tasks have.
+_reserved_until: dict[str, float] = {}
 
 
 class ProgramResults(Campaign):
@@ -50,7 +53,7 @@ class ProgramResults(Campaign):
         self._unsent_paths = UnsentPaths(options.files, options.absent, is_program=True)
         self._common_times = modification_times({Path(one).name: local_path(one) for one in options.files})
         #: A submission that is repeated must have the same inputs.
-        self._date = time.time() * 1000
+        self._date = _reserve_seconds(self._name, len(inputs))
         is_remote = options.host or os.environ.get("ASKEE_HOST")
         #: None stands for the agent's time zone.
         self._zone: str | None = os.environ.get("TZ") or (ask("zone") if is_remote else None)
@@ -188,3 +191,12 @@ def _check_count(count: int, limit: int) -> None:
     if count > limit:
         text = f"there are {count} inputs, but one call takes at most {limit}: call map for each part"
         raise AskeeError("askee/too-many-inputs", text)
+
+
+def _reserve_seconds(program: str, count: int) -> float:
+    """Returns the date of a job's first task in milliseconds, so that no round repeats a `time(NULL)`."""
+    now = time.time()
+    last_today = datetime.datetime.combine(datetime.date.fromtimestamp(now), datetime.time.max).timestamp()
+    first = min(max(now, _reserved_until.get(program, now)), last_today)
+    _reserved_until[program] = min(first + count, last_today)
+    return first * 1000
