@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { NO_LONG_CHECKS } from '../../../packages/toolchain/src/checks/module.ts'
 import { unpackSource } from '../../../packages/toolchain/src/download.ts'
 import { RECIPES } from '../../../packages/toolchain/src/recipes.ts'
 import { ASKEE_BIN_PATH } from '../../fixtures/askee.ts'
@@ -51,7 +52,7 @@ const SUITES: readonly Suite[] = [
     name: 'GMP',
     setup: `mkdir doc; touch doc/Makefile.in; ./configure --disable-assembly --disable-dependency-tracking M4=m4-not-needed
       make fac_table.h fib_table.h mp_bases.h
-      cd tests; cc -c -fno-lto -I.. memory.c misc.c refmp?.c spinner.c trace.c; ar rcs libtests.a *.o`,
+      cd tests; cc -c -fno-lto ${NO_LONG_CHECKS} -I.. memory.c misc.c refmp?.c spinner.c trace.c; ar rcs libtests.a *.o`,
     tests: [
       ...['t-mul', 't-tdiv', 't-gcd', 't-powm', 't-root', 't-pprime_p', 't-fac_ui', 'convert'].map(
         (name) => `mpz/${name}.c`,
