@@ -208,7 +208,6 @@ export class MockAgent {
       ...(emptyValue(statusSchema) as object),
       node: this.node,
       version: this.version,
-      hasUsedAdmission: this.requests.some(({ job, admission }) => job?.format && !admission),
       uploadBytesPerSecond: this.uploadBytesPerSecond,
       storage: { bytes: 0, maxBytes: 2 ** 30 },
     }

@@ -140,14 +140,7 @@ except askee.AskeeError as error: print(error.code, error)`
     const { at, agent } = await createResearcherFixture()
     agent.isStalled = true
     const code = 'import sys; sys.stderr = sys.stdout; askee.map("p.wasm", ["1"], data=".")'
-    const lines = [
-      'Anyone who finds this project',
-      'none is connected',
-      'invite more',
-      'works alone',
-      'f=0',
-      'askee jobs cancel 0000',
-    ]
+    const lines = ['none is connected', 'invite more', 'works alone', 'f=0', 'askee jobs cancel 0000']
     expect(await python(at('.'), code)).toEqual(lines.map((text) => expect.stringContaining(text)))
   })
 

@@ -1,8 +1,6 @@
 import { cpSync, existsSync, renameSync } from 'node:fs'
-import { describeAdmission } from '@askee/client'
 import { expect, it, vi } from 'vitest'
 import { runProgramCommand } from '../src/commands/jobs/run.ts'
-import { createSubmitCommand } from '../src/commands/jobs/submit.ts'
 import { createResearcherFixture } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
@@ -12,14 +10,6 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
   printToStdout: vi.fn(),
   writeStdout: vi.fn(),
 }))
-
-it('CMP-16 only the first job under the project’s setting says who can read the data', async () => {
-  const { call, agent } = await createResearcherFixture()
-  expect((await call(createSubmitCommand(), '--admit', 'invited')).notes).not.toContain('read its')
-  expect((await call(runProgramCommand())).notes).toContain(describeAdmission('anyone'))
-  expect((await call(runProgramCommand())).notes).not.toContain('read its')
-  expect(agent.requests.map(({ admission }) => admission)).toEqual(['invited', undefined, undefined])
-})
 
 it('CMP-16 repeating a command with another --admit replaces its running campaign', async () => {
   const { run, agent } = await createResearcherFixture({ a: '1' })

@@ -1,4 +1,12 @@
-import { type Digest, domainHash, type NodeId, type Random, type Timestamp, utf8 } from '@askee/core'
+import {
+  type Digest,
+  digestOf,
+  domainHash,
+  type NodeId,
+  type Random,
+  type Timestamp,
+  utf8,
+} from '@askee/core'
 import { MINUTE } from '@askee/core/units'
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
@@ -7,8 +15,11 @@ import { type Manifest, type SignedManifest, signManifest } from './manifest.ts'
 import { MAX_HEARTBEAT_INTERVAL, MAX_LISTED_CAMPAIGNS, signedManifestField } from './messages.ts'
 import { MAX_BATCH_ENTRIES } from './names.ts'
 
-/** Who may take part in a campaign. A volunteer that the researcher approved may do so in every mode. */
-export type AdmissionMode = 'anyone' | 'invited' | 'approved' | 'fleet'
+/**
+ * Who may take part in a campaign. `invited` accepts only private invitations, and `any-invitation` public ones too. A volunteer
+ * that the researcher approved may take part in every mode.
+ */
+export type AdmissionMode = 'anyone' | 'any-invitation' | 'invited' | 'approved' | 'fleet'
 
 const statusSchema = z.enum([
   'admitted',
@@ -93,7 +104,12 @@ export const admissionNoticeSchema = z.strictObject({
 })
 export type VoidTickets = NonNullable<z.output<typeof admissionNoticeSchema>['tickets']>
 
-/** The name under which a requester looks up a private invitation. It does not reveal the secret. */
+/** The secret of a public invitation. It follows from the signed terms, so every link, code, page and file carries it. */
+export function publicSecretOf(signedTerms: string): string {
+  return domainHash('askee/public-invitation/1', utf8(signedTerms))
+}
+
+/** The name under which a requester looks up an invitation. It does not reveal the secret. */
 export function invitationKeyOf(secret: string): Digest {
   return domainHash('askee/invitation-key/1', utf8(secret))
 }
@@ -101,6 +117,11 @@ export function invitationKeyOf(secret: string): Digest {
 /** Proves that `node` knows an invitation's secret. The proof is useless to any other node, and with any other requester. */
 export function proveInvitation(secret: string, requester: NodeId, node: NodeId): Digest {
   return domainHash('askee/invitation-proof/1', utf8(secret), utf8(requester), utf8(node))
+}
+
+/** Whether `proof` is that of `proveInvitation`. It compares digests, so that its time reveals nothing about the right proof. */
+export function isInvitationProof(proof: Digest, secret: string, requester: NodeId, node: NodeId): boolean {
+  return digestOf(utf8(proof)) === digestOf(utf8(proveInvitation(secret, requester, node)))
 }
 
 const NO_BLOCK = '0'.repeat(64) as Digest

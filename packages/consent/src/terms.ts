@@ -127,6 +127,9 @@ export const INVITATION_LIMITS: ConsentLimitValues = {
 export const OWN_BANDWIDTH_MBPS = 1000
 /** How long a consent to a new invitation lasts by default. */
 export const INVITATION_LIFETIME_MS: Milliseconds = 90 * 24 * 3600_000
+/** How long a consent to a file of `askee consent offer` lasts by default, and how long the file can be accepted. */
+export const OFFER_LIFETIME_MS: Milliseconds = 24 * 3600_000
+export const OFFER_VALIDITY_MS: Milliseconds = 7 * 24 * 3600_000
 
 /**
  * The monitoring flags of a consent. A flag marked `protection` is always on, even if the manifest or an older token omits

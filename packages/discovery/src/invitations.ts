@@ -1,5 +1,6 @@
 import {
   AskeeError,
+  BoundedMap,
   type Clock,
   confirmedTime,
   errorText,
@@ -56,6 +57,7 @@ export const WITHDRAWN_PROTOCOL_LIMITS: ProtocolLimits = { ...INVITATION_PROTOCO
 const MAX_PENDING_PEERS = 64
 /** Maximum number of secrets of other nodes' invitations. */
 const MAX_SECRETS = 256
+const MAX_ACCEPTANCES = 10_000
 const REDIAL_PERIOD_MS = 60_000
 /** How long an agreement waits for the requester to report a withdrawal. It covers one blocked address before the relay's. */
 const WITHDRAWN_TIMEOUT_MS = 5000
@@ -68,6 +70,8 @@ const ownSchema = z.strictObject({
   until: z.number(),
   isWithdrawn: z.literal(true).optional(),
   secret: secretSchema.optional(),
+  /** Set for terms that were signed as a file. They have no links, and are never published. */
+  isFile: z.literal(true).optional(),
 })
 const pendingPeerSchema = z.strictObject({
   address: z.string().max(512),
@@ -137,10 +141,19 @@ export interface IssuedInvitation extends Pick<OwnInvitation, 'id' | 'manifest' 
   readonly access: 'public' | 'private' | 'site'
 }
 
+export interface PublicInvitation {
+  readonly manifest: string
+  readonly isFile: boolean
+  /** Whether it is neither withdrawn nor expired. */
+  readonly isValid: boolean
+  /** Whether the node has just asked if this invitation was withdrawn, as it does when its user agrees. */
+  wasAcceptedBy(node: NodeId): boolean
+}
+
 interface LinkOptions {
   /** Includes private invitations, whose links must never be published. */
   readonly includesPrivate?: boolean
-  /** Whether the project is not open to anyone, so that its links get version 2. */
+  /** Whether a public invitation alone admits nobody, so that its links get version 2. */
   readonly isRestricted?: boolean
   /** Includes invitations that have expired or were withdrawn, because the consents to them last longer. */
   readonly includesEnded?: boolean
@@ -155,6 +168,10 @@ export interface InvitationService extends Startable {
   add(
     invitation: Pick<OwnInvitation, 'id' | 'manifest' | 'until'> & { readonly secret?: string },
   ): OwnInvitation
+  /** Stores a signed manifest that is handed out as a file. `own` and `issued` omit it. */
+  addFile(invitation: Pick<OwnInvitation, 'id' | 'manifest' | 'until'>): void
+  /** The invitations without a secret, including the files and those that have ended. */
+  listPublic(): PublicInvitation[]
   /** This node's unexpired invitations, newest first. */
   own(which?: LinkOptions): readonly OwnInvitation[]
   /** Those that were not withdrawn, including expired ones. Unlike `own`, this needs no network address. */
@@ -211,11 +228,15 @@ export function createInvitationService(components: InvitationServiceComponents)
   }
   const isOpen = ({ until, isWithdrawn }: InvitationsState['own'][number]): boolean =>
     clock.now() < until && isWithdrawn !== true
+  const store = (one: InvitationsState['own'][number]): void =>
+    persist({ own: append(state.own, [one], MAX_OWN, ({ until }) => confirmedTime(clock) < until) })
   const offered = () => state.own.filter(isOpen)
   const isAgreed = ({ invitation }: { readonly invitation: string }): boolean =>
     ['yes', 'lapsed'].includes(answerTo(invitation))
   /** The stored addresses that have answered since the start. */
   const met = new WeakSet<InvitationsState['awaited'][number]>()
+  /** The invitations that nodes have asked about, as `NODE/ID`. */
+  const accepted = new BoundedMap<string, true>(MAX_ACCEPTANCES)
   const directRoute = components.isDeclaredReachable === true ? 'declared' : 'direct'
 
   const withLinks = (
@@ -252,8 +273,8 @@ export function createInvitationService(components: InvitationServiceComponents)
     state.stun?.find((one) => one.invitation === invitation)?.server
 
   const applyStun = (): void => {
-    const accepted = (state.stun ?? []).filter(({ invitation }) => answerTo(invitation) === 'yes')
-    components.stun?.setAccepted(accepted.map(({ server }) => server).reverse())
+    const agreed = (state.stun ?? []).filter(({ invitation }) => answerTo(invitation) === 'yes')
+    components.stun?.setAccepted(agreed.map(({ server }) => server).reverse())
   }
 
   const askIfWithdrawn = async (
@@ -343,11 +364,11 @@ export function createInvitationService(components: InvitationServiceComponents)
           return utf8(components.stun?.own() ?? '')
         }),
         // A fleet's machine may ask about all invitations of its policy at once.
-        mesh.handle(WITHDRAWN_PROTOCOL, WITHDRAWN_PROTOCOL_LIMITS, async ({ body }) =>
-          Uint8Array.of(
-            state.own.some((one) => one.isWithdrawn && hasDigest(utf8(one.manifest), body)) ? 1 : 0,
-          ),
-        ),
+        mesh.handle(WITHDRAWN_PROTOCOL, WITHDRAWN_PROTOCOL_LIMITS, async ({ from, body }) => {
+          const found = state.own.find(({ manifest }) => hasDigest(utf8(manifest), body))
+          if (found !== undefined) accepted.set(`${from}/${found.id}`, true)
+          return Uint8Array.of(found?.isWithdrawn ? 1 : 0)
+        }),
         timers.every(REDIAL_PERIOD_MS, () => void meet()),
       )
       void meet()
@@ -360,18 +381,28 @@ export function createInvitationService(components: InvitationServiceComponents)
       const one = { id, manifest, until, created: clock.now(), ...(secret && { secret }) }
       // Build the links first, so that an invitation without a usable address is not stored.
       const shown = withLinks(one)
-      persist({ own: append(state.own, [one], MAX_OWN, ({ until }) => confirmedTime(clock) < until) })
+      store(one)
       return shown
     },
+    addFile: (invitation) => store({ ...invitation, created: clock.now(), isFile: true }),
+    listPublic: () =>
+      state.own
+        .filter(({ secret }) => secret === undefined)
+        .map((one) => ({
+          manifest: one.manifest,
+          isFile: one.isFile === true,
+          isValid: isOpen(one),
+          wasAcceptedBy: (node) => accepted.has(`${node}/${one.id}`),
+        })),
     own: (which) =>
       (which?.includesEnded ? state.own : offered())
-        .filter(({ secret }) => secret === undefined || which?.includesPrivate)
+        .filter(({ secret, isFile }) => !isFile && (secret === undefined || which?.includesPrivate))
         .map((one) => withLinks(one, which))
         .reverse(),
     issued: () =>
-      state.own.flatMap(({ secret, isWithdrawn, ...one }): IssuedInvitation[] => {
+      state.own.flatMap(({ secret, isWithdrawn, isFile, ...one }): IssuedInvitation[] => {
         const access = secret === undefined ? 'public' : isSiteSecret(secret) ? 'site' : 'private'
-        return isWithdrawn ? [] : [{ ...one, access }]
+        return isWithdrawn || isFile ? [] : [{ ...one, access }]
       }),
     hasIssued: () => state.own.length > 0,
     isOffered: (id) => offered().some((one) => one.id === id),

@@ -13,7 +13,7 @@ import { invitationError } from './errors.ts'
  *   SHA-256, followed by the address of a node that serves the manifest. Capital letters allow QR's alphanumeric mode, which
  *   makes the QR code a quarter smaller, so that it scans from farther away.
  *
- * Links to a project that is not open to anyone have version 2. In a private invitation, the secret and a slash follow the version.
+ * Private invitations, and public ones that alone admit nobody, have version 2. In a private invitation, the secret and a slash follow the version.
  *
  * The QR code of an invitation page holds the page's https address, with the short link as the URL fragment.
  */

@@ -6,7 +6,6 @@ import { withFlags } from './phrase.ts'
 
 /** Identifies what a notice is about, so that a listener need not read its message. */
 export type NoticeCode =
-  | 'admission'
   | 'advice'
   | 'backtrace'
   | 'agent-stopped'

@@ -148,7 +148,7 @@ export async function measureCoordination(
     stops.push(() => mesh.stop())
     const requester = createRequester(
       { ...common, mesh, identity, blocks, verifyToken: openVerifier },
-      { journal: join(directory, 'journal.db') },
+      { journal: join(directory, 'journal.db'), admission: 'anyone' },
     )
     await requester.start()
     stops.push(() => requester.stop())

@@ -1,3 +1,4 @@
+import type { Application } from '@askee/compute-protocol/admission'
 import type { Prover } from '@askee/compute-protocol/proofs'
 import type { RevocationNotifier, TaskKind, TokenVerifier } from '@askee/consent'
 import type { BlockStore, Clock, Digest, Logger, Mesh, NodeId, Random, Timers, Timestamp } from '@askee/core'
@@ -42,6 +43,13 @@ export interface RequesterComponents {
     chain: string,
     expected: { readonly root: string; readonly node: NodeId; readonly now: Timestamp },
   ) => Timestamp | undefined
+  /** Returns the state of the best public invitation that a node has, if it has one. Default: none has. */
+  readonly checkPublicInvitation?: (
+    node: NodeId,
+    presented: Application['invitations'],
+  ) => 'valid' | 'ended' | undefined
+  /** Lists the current volunteers. An upgraded project admits them, and a full one forgets other members first. */
+  readonly listVolunteers?: () => readonly NodeId[]
   /** Nodes that get no new work even in campaigns for which they are already registered. */
   readonly stopped?: ReadonlySet<NodeId>
   /** Why each node is excluded or on probation. Default: none is. */

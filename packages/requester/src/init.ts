@@ -1,3 +1,4 @@
+import type { AdmissionMode } from '@askee/compute-protocol/admission'
 import type { Milliseconds } from '@askee/core'
 import { type CoordinatorPolicy, DEFAULT_COORDINATOR_POLICY } from './coordinator/state/state.ts'
 
@@ -7,6 +8,8 @@ export interface RequesterInit {
   readonly journal: string
   /** This node's Askee version. In campaigns that require software claims, older nodes get no work. Default 0.0. */
   readonly version?: string
+  /** Who may take part until the researcher chooses a mode. Default `any-invitation`. */
+  readonly admission?: AdmissionMode
   /** Scheduling timeouts and limits. Each campaign keeps the policy that it was submitted with. */
   readonly policy?: Partial<CoordinatorPolicy>
   /** How long events are batched before they are journaled. Default 5. */
@@ -52,6 +55,7 @@ export function refereeCpusOf(cpus: number): number {
 export function resolveRequesterInit(init: RequesterInit): Readonly<ResolvedRequesterInit> {
   return {
     version: '0.0',
+    admission: 'any-invitation',
     commitPeriod: 5,
     sweepPeriod: 200,
     silence: 5000,

@@ -25,7 +25,6 @@ import type {
   CampaignRequest,
   CampaignSelection,
   CampaignSummary,
-  CampaignTotals,
   JobWaits,
   Requester,
   RequesterHistory,
@@ -104,9 +103,8 @@ class JournalingRequester implements Requester {
     this.#init = resolveRequesterInit(init)
     this.#endPostponement = postponeOffers(components.mesh)
     this.#routes = components.routes ?? createRouter()
-    this.admission = new AdmissionRegistry(components, () =>
-      this.#campaigns.running().map((campaign) => modeOf(this.admission, campaign)),
-    )
+    const runningModes = () => this.#campaigns.running().map((campaign) => modeOf(this.admission, campaign))
+    this.admission = new AdmissionRegistry(components, this.#init.admission, runningModes)
   }
 
   get attributions(): Attributions {
@@ -224,8 +222,8 @@ class JournalingRequester implements Requester {
     return this.#services?.queue.list(only) ?? []
   }
 
-  totals(): CampaignTotals {
-    return this.#services?.queue.totals() ?? { campaigns: 0, hasUsedAdmission: false }
+  countCampaigns(): number {
+    return this.#campaigns.size
   }
 
   async annotate(id: CampaignId, change: CampaignAnnotation): Promise<void> {

@@ -16,6 +16,7 @@ function createProject() {
       identity: { id: 'project' } as Identity,
       verifyPersonality: (bytes) => [JSON.parse(fromUtf8(bytes)), undefined],
     },
+    'any-invitation',
     () => [],
   )
   admission.open(openDatabase(':memory:', JOURNAL_MIGRATIONS))

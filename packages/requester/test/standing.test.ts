@@ -24,6 +24,7 @@ function createProject() {
       restrictions: trust,
       verifyPersonality: (bytes) => [JSON.parse(fromUtf8(bytes)), undefined],
     },
+    'any-invitation',
     () => [],
   )
   const database = openDatabase(':memory:', JOURNAL_MIGRATIONS)

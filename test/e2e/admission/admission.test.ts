@@ -37,18 +37,16 @@ const untilAnswer = ({ client }: InProcessAgent, status: string) =>
   waitForCondition(status, async () => (await client.participation()).projects[0]?.status === status)
 
 describe('a private project', () => {
-  it('CMP-16 is open at first, and invite create says who can read the data', async () => {
+  it('CMP-16 invite create says who can read the data', async () => {
     const { stdout, stderr } = await invite()
     expect(stdout).toMatch(/^askee:\/\/join\/1\//)
-    expect(stderr).toMatch(
-      /Anyone who finds this project .* read its programs and data; .* askee volunteers admit --data .+ invited/,
-    )
+    expect(stderr).toContain('Whoever has this invitation can join, and so read your programs and data.')
     await lab.client.withdrawInvitation((await lab.client.invitations())[0]?.id ?? '')
   })
 
   it('CMP-16 admits as many machines as its invitation allows, and gives the next one the reason', async () => {
     const created = await invite('--max-machines', '1', '--domain', 'lab.example.org')
-    expect(created.stderr).toContain('Only computers with a private invitation')
+    expect(created.stderr).toContain('This link is a secret')
     link = created.stdout.trim()
     expect(await joinAs('first', link, '--name', NAME)).toMatchObject({ code: 0 })
     const refused = await joinAs('second', link)

@@ -109,15 +109,6 @@ it('PER-7 a replaced machine finishes the job that its old node began', async ()
   expect((await project.client.volunteers()).volunteers).toMatchObject([{ node: next.node, own: true }])
 }, 240_000)
 
-it('TRU-7 own machines join a public project without closing it', async () => {
-  const { client } = await mesh.host('public')
-  await client.createInvitation(TERMS)
-  await client.createInvitation({ ...TERMS, private: { own: true } })
-  expect((await client.admission()).mode).toBe('anyone')
-  await client.createInvitation({ ...TERMS, private: {} })
-  expect((await client.admission()).mode).toBe('invited')
-})
-
 it.skipIf(!isChromiumInstalled)('TRU-7 both windows and the tray show a quarantine', async () => {
   const { project, machine, hardware } = await catchFaultyMachine('window')
   const browser = await openChromium()

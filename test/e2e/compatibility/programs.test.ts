@@ -66,9 +66,8 @@ describe('programs of each release', () => {
     const volunteer = await mesh.start('volunteer', requester.addresses, [], main)
     await grantTestConsent(volunteer, requester, { ramMbMax: 4096, storageGbMax: 2 })
     await requester.client.createInvitation({ purpose: TEST_CONSENT_PURPOSE, kinds: ['scientific-compute'] })
-    await waitForCondition(
-      'the volunteer is listed',
-      async () => (await requester.client.volunteers({})).matches > 0,
+    await waitForCondition('the volunteer is listed', async () =>
+      (await requester.client.volunteers({})).volunteers.some(({ state }) => state !== 'offline'),
     )
   })
   afterAll(() => mesh.stop())

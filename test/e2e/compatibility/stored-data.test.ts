@@ -133,7 +133,15 @@ async function expectWorkToContinue(data: StoredData): Promise<void> {
 
   // With f = 1, a result needs the upgraded volunteer too.
   await volunteer.client.dial(project.addresses[0] ?? '')
-  await mesh.hostVolunteer('new', project)
+  expect((await client.admission()).mode).toBe('any-invitation')
+  expect(project.requester.admission.statusOf(volunteer.node)).toBe('admitted')
+  const [invitation] = await client.invitations()
+  if (invitation === undefined) await mesh.hostVolunteer('new', project)
+  else {
+    const newcomer = (await mesh.host('new')).client
+    const { id } = await newcomer.join(invitation.link)
+    await newcomer.agree(id, (await newcomer.review(id, {})).textDigest)
+  }
   for (const id of Object.keys(facts.project.unfinished)) {
     const { tasks, accused } = await client.wait(id)
     expect([tasks.map(({ result }) => result?.output), accused]).toEqual([ECHO_INPUTS, []])
@@ -193,7 +201,7 @@ async function killEachMigration(data: StoredData, name: string): Promise<number
 beforeAll(() => raiseNestedSandboxPriority())
 
 describe.each(FORMATS)('format %i', (format) => {
-  it('STO-2 CMP-2 CON-3 opens whole, and its unfinished work continues', () =>
+  it('STO-2 CMP-2 CON-3 CMP-25 opens whole, keeps its volunteer and its invitation, and its unfinished work continues', () =>
     expectWorkToContinue(new StoredData(format, MINUTE)))
 
   it('STO-2 CON-3 keeps its results ten years later, when its consents allow no work', async () => {

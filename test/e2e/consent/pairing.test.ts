@@ -28,7 +28,7 @@ it('CLI-3 a pipe gets the released line for an empty list of jobs', async () => 
   expect(stdout.trim()).toBe('no campaigns yet')
 })
 
-it('DSK-9 a new code ends the previous one and its invitation, and the project is private', async () => {
+it('DSK-9 a new code ends the previous one and its invitation, and changes no mode', async () => {
   await expect(desk.client.startExampleJob({})).rejects.toMatchObject({ code: 'job/no-invitation' })
   const old = await desk.client.startPairing({})
   const { code } = await desk.client.startPairing({})
@@ -39,7 +39,7 @@ it('DSK-9 a new code ends the previous one and its invitation, and the project i
   expect(await desk.client.invitations()).toMatchObject([{ private: { own: true, maxMachines: 1 } }])
   await desk.client.cancelPairing()
   expect(await desk.client.invitations()).toEqual([])
-  expect((await desk.client.admission()).mode).toBe('invited')
+  expect((await desk.client.admission()).mode).toBe('any-invitation')
 })
 
 it('DSK-9 a code adds a computer to an existing project, which learns its name only after the agreement', async () => {

@@ -103,7 +103,7 @@ it('DSK-5 a volunteer may share its public invitation or the successor, but noth
   )
   const afterExpiry = {
     mesh: { addresses: () => project.addresses },
-    requester: { admission: { policy: () => ({ mode: null }) } },
+    requester: { admission: { mode: 'any-invitation' } },
     invitations: { own: () => newestFirst, isOffered: (one: string) => one !== all[0].id },
   } as unknown as Parameters<typeof findPublicCode>[0]
   expect(findPublicCode(afterExpiry, all[0].id, undefined)).toBe(all[1].code)

@@ -128,6 +128,8 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         const before = await mesh.start('requester', [], [], released.main)
         const old = await mesh.start('worker', before.addresses, [], released.main)
         await grantTestConsent(old, before)
+        // Without an invitation or a job, the project would not know its volunteer after the update.
+        await before.client.changeVolunteer(old.node, { decision: 'approved' })
         await Promise.all([before, old].map((agent) => agent.stop()))
 
         const requester = await mesh.start('requester', [], [], program)

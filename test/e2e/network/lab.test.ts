@@ -53,7 +53,7 @@ it.skipIf(SimulatedInternet.skipReason())(
     execSync(`${install} --prefer-offline --prefix ${at.path('prefix')}`, { cwd: at.folder })
 
     await at.run('researcher', ownAgent)
-    expect(await at.run('researcher', invite)).toContain('Only computers with a private invitation')
+    expect(await at.run('researcher', invite)).toContain('This link is a secret')
     for (const machine of OWN) {
       await at.run(machine, agent)
       cpSync(at.path('researcher/lab.png'), at.path(`${machine}/lab.png`))
@@ -67,7 +67,11 @@ it.skipIf(SimulatedInternet.skipReason())(
     const address = researcher.addresses.find((one) => /^\/ip4\/192\.168\.7\.1\/tcp\/\d+\/p2p/.test(one))
     await at.run('unknown', `${agent} --bootstrap ${address}`)
     const client = at.clientOf('unknown')
-    await grantTestConsent({ client }, researcher, { purpose: 'lab analyses', ramMbMax: 2048 })
+    await grantTestConsent(
+      { client },
+      { node: researcher.node, client: null },
+      { purpose: 'lab analyses', ramMbMax: 2048 },
+    )
     const isRefused = async () => (await client.participation()).projects[0]?.status === 'invitation-needed'
     await waitForCondition('the neighbor is refused', isRefused)
 

@@ -108,10 +108,15 @@ describe.skipIf(SimulatedInternet.skipReason())('two computers in a home', () =>
 
     expect(await at.run('neighbor', `askee join ${code}`, 1)).toContain('used')
     const client = at.clientOf('neighbor')
-    await grantTestConsent({ client }, await at.clientOf('desk').status(), {
-      purpose: 'My own jobs',
-      ramMbMax: 2048,
-    })
+    const { node } = await at.clientOf('desk').status()
+    await grantTestConsent(
+      { client },
+      { node, client: null },
+      {
+        purpose: 'My own jobs',
+        ramMbMax: 2048,
+      },
+    )
     const isRefused = async () => (await client.participation()).projects[0]?.status === 'invitation-needed'
     await waitForCondition('the neighbor is refused', isRefused)
 

@@ -111,7 +111,7 @@ export class DamageFixture {
     const volunteer = await this.start('volunteer', researcher.addresses)
     this.#nodes.set('researcher', researcher.node).set('volunteer', volunteer.node)
     await grantTestConsent(volunteer, researcher)
-    const unwanted = await grantTestConsent(volunteer, { node: this.#unwanted })
+    const unwanted = await grantTestConsent(volunteer, { node: this.#unwanted, client: null })
     await volunteer.client.setRules({ text: 'away: full' })
     for (const node of [volunteer.node, this.#unwanted])
       await researcher.client.changeVolunteer(node, { decision: 'approved' })

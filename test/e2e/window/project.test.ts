@@ -286,7 +286,7 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
   it('CMP-16 lets a researcher approve, label, remove and block a computer, whose name stays text', async () => {
     const page = researcher
     await show(page, 'volunteers')
-    await page.waitForSelector('text=Anyone who finds this project can volunteer')
+    await page.waitForSelector('text=Only computers with an invitation or your approval')
     await page.selectOption('#admission', { label: 'Those I approve' })
     await page.waitForSelector('text=Only computers that you approve can read')
     const applicant = await mesh.host('applicant')

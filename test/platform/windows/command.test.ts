@@ -108,7 +108,11 @@ describe('the command line under Wine', () => {
     )
     client = await connectToWindowsAgent(join(WORK, 'data'))
     await waitForCondition('the agent', () => isReachable(client))
-    await grantTestConsent(volunteer, await client.status(), { ramMbMax: 2048, purpose: 'copying' })
+    await grantTestConsent(
+      volunteer,
+      { node: (await client.status()).node, client },
+      { ramMbMax: 2048, purpose: 'copying' },
+    )
 
     const command = 'run cat.wasm --data data --f 0 --purpose copying --kind scientific-compute'
     expect(await runInWine(askee(`${command} < inputs\\a.txt`), { cwd: WORK })).toBe('a.txt\r\n')

@@ -17,7 +17,7 @@ it.skipIf(!canMountDisks)(
     onTestFinished(first.stop)
     const consent = await grantTestConsent(
       first,
-      { node: createIdentity(systemRandom).id },
+      { node: createIdentity(systemRandom).id, client: null },
       { storageGbMax: 0.01 },
     )
     disk.fill()

@@ -67,13 +67,7 @@ export async function runRound(
     options: { ...options, provisional: DEFAULT_PROVISIONAL, minReputation: 0, deadlineMinutes },
   }
   const { emit } = createTerminalContext()
-  const id = await sendCampaign(
-    client,
-    draft,
-    Array(rounds).fill(inputs.map(inputFromBytes)).flat(),
-    // Nobody else can find a simulated project.
-    (event) => ('code' in event && event.code === 'admission' ? undefined : emit(event)),
-  )
+  const id = await sendCampaign(client, draft, Array(rounds).fill(inputs.map(inputFromBytes)).flat(), emit)
   onSubmitted(id)
   const references = reference.run(inputs)
   // A failure is reported by `pairWithExpectedResults`.

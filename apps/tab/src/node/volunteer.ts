@@ -1,3 +1,4 @@
+import { publicSecretOf } from '@askee/compute-protocol/admission'
 import {
   type ConsentEntry,
   digestOfConsentText,
@@ -69,7 +70,7 @@ export class TabVolunteer {
       admitDownload: this.#admitDownload,
       credentials: () => ({
         name: null,
-        secrets: agreement.secret ? [agreement.secret] : [],
+        secrets: [agreement.secret ?? publicSecretOf(agreement.manifest)],
         certificate: null,
       }),
     })

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { get, post } from '../route.ts'
 
 /** Who may take part in a project or a job, and so read its program and data. */
-export const ADMISSION_MODES = ['anyone', 'invited', 'approved', 'fleet'] as const
+export const ADMISSION_MODES = ['anyone', 'any-invitation', 'invited', 'approved', 'fleet'] as const
 export type AdmissionModeView = (typeof ADMISSION_MODES)[number]
 export const admissionModeSchema = z.enum(ADMISSION_MODES)
 
@@ -74,6 +74,7 @@ const nameSchema = z.string().trim().min(1).max(MAX_MACHINE_NAME_LENGTH)
 
 const READERS: Readonly<Record<AdmissionModeView, string>> = {
   anyone: 'Anyone who finds this project can volunteer, and so read its programs and data',
+  'any-invitation': 'Only computers with an invitation or your approval can read your programs and data',
   invited: 'Only computers with a private invitation or your approval can read your programs and data',
   approved: 'Only computers that you approve can read your programs and data',
   fleet: 'Only computers of your fleet or with your approval can read your programs and data',
@@ -81,7 +82,7 @@ const READERS: Readonly<Record<AdmissionModeView, string>> = {
 
 /** One sentence that states who can read the data, and which command changes that. */
 export function describeAdmission(mode: AdmissionModeView): string {
-  return `${READERS[mode]}; to change that: askee volunteers admit ${mode === 'anyone' ? 'invited' : 'MODE'}`
+  return `${READERS[mode]}; to change that: askee volunteers admit ${mode === 'anyone' ? 'any-invitation' : 'MODE'}`
 }
 
 const admissionSchema = z.object({

@@ -21,7 +21,7 @@ export const invitationRequestSchema = manifestRequestSchema.extend({
   /** The default is higher for own machines and sites. */
   bandwidthMbpsMax: CONSENT_LIMIT_DEFINITIONS.bandwidthMbpsMax.schema.optional(),
   validForMs: manifestRequestSchema.shape.validForMs.default(30 * 24 * HOUR),
-  /** Adds a secret that admits its holders. A project whose admission was never set becomes `invited`. */
+  /** Adds a secret, without which the invitation admits nobody. Askee publishes no such invitation. */
   private: z
     .strictObject({
       /** How many machines may join with it. Default: no limit. */

@@ -156,8 +156,6 @@ export const statusSchema = z.object({
   }),
   /** The campaigns that this node submitted. */
   campaigns: z.object({ running: campaignListSchema, over: z.number().int() }),
-  /** Whether any job was submitted under the project's admission mode. */
-  hasUsedAdmission: z.boolean(),
   audit: auditHealthSchema,
 })
 export type NodeStatusView = z.output<typeof statusSchema>

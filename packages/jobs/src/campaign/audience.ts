@@ -1,21 +1,18 @@
 /** Notes on who will compute a new job. */
-import { describeAdmission, findVolunteerShortage, type NodeStatusView, SHORTAGE_PEERS } from '@askee/client'
+import { findVolunteerShortage, SHORTAGE_PEERS } from '@askee/client'
 import { type JobNotice, note } from '../events.ts'
 import type { JobHost } from '../host.ts'
 import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
 import { option, phrase } from '../phrase.ts'
 import { adviseAdaptive } from './adaptive-advice.ts'
 
-/** States who can read the data at the project's first job, whether volunteers are lacking, and whether `adaptive` would save much. */
+/** States whether volunteers are lacking, and whether `adaptive` would save much. */
 export async function listAudienceNotes(
   client: JobHost,
-  status: NodeStatusView,
   options: CampaignOptions,
   tasks: number,
 ): Promise<JobNotice[]> {
   const notes: JobNotice[] = []
-  if (options.admit === undefined && !status.hasUsedAdmission)
-    notes.push(note('admission', describeAdmission((await client.admission()).mode)))
   for (const advice of [await noteShortage(client, options), await adviseAdaptive(client, options, tasks)])
     if (advice !== undefined) notes.push(advice)
   return notes

@@ -132,7 +132,7 @@ export async function submitCampaign(
   const { task, options } = plan
   const tasks = inputs.length + (part?.job?.unsent ?? 0)
   if (part?.job?.id === undefined) {
-    for (const notice of await listAudienceNotes(client, status, options, tasks)) emit(notice)
+    for (const notice of await listAudienceNotes(client, options, tasks)) emit(notice)
     if (options.engines === 'diverse' && isPython(plan)) emit(note('advice', PYTHON_NEEDS_V8))
   }
   const slow =

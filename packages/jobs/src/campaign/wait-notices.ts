@@ -162,8 +162,10 @@ async function describeAwaitedSite(client: Client): Promise<string | undefined> 
 function adviseOnRecruiting(mode: AdmissionModeView, purpose: string, agentOptions: string): string {
   const terms = `--purpose ${shellQuote(escapeTerminalText(purpose))}${agentOptions}`
   const approve = `askee volunteers approve VOLUNTEER${agentOptions}`
+  const invite = `To invite volunteers for this purpose: askee invite create ${terms}`
   return {
-    anyone: `To invite volunteers for this purpose: askee invite create ${terms}`,
+    anyone: invite,
+    'any-invitation': invite,
     invited: `To invite volunteers who may work on this private job: askee invite create --private ${terms}`,
     approved: `This job admits only computers that you approve. See who has asked: askee volunteers${agentOptions}. Admit one with: ${approve}`,
     fleet: `This job admits only your fleet. Admit another computer with: ${approve}`,

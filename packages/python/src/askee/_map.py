@@ -96,8 +96,8 @@ def map(  # type: ignore[misc]
         items that are new or have failed. False starts a new job
     :param idempotency_key: any text. A call with the same key, work and options, also in another process, follows
         the first call's job instead of sending another. A function also needs `batch_size`
-    :param admit: who may compute the job, and so read its code and data: `anyone`, `invited`, `approved` or
-        `fleet`. Default: the project's setting
+    :param admit: who may compute the job, and so read its code and data: `anyone`, `any-invitation`, `invited`,
+        `approved` or `fleet`. Default: the project's setting
     :param invitation: the id of the invitation that supplies the purpose, the kind and the limits. Not needed
         if there is only one invitation
     :param purpose: the purpose, exactly as in the volunteers' consents. Needed only without an invitation

@@ -14,7 +14,9 @@ export function closeAdmission(
 ): boolean {
   const database = openDatabase(journal, JOURNAL_MIGRATIONS, sealing)
   try {
-    const used = database.prepare('SELECT 1 FROM campaigns UNION ALL SELECT 1 FROM admission').get()
+    const used = database
+      .prepare("SELECT 1 FROM campaigns UNION ALL SELECT 1 FROM admission WHERE kind != 'upgrade'")
+      .get()
     if (isJournalIntact && used === undefined) return false
     const store = new AdmissionStore(database)
     database.transaction(() => {

@@ -10,8 +10,10 @@ export interface MemberRecord {
   /** The decisions that `decision` replaced, oldest first. */
   readonly earlier?: readonly MemberDecision[] | undefined
   readonly isForgotten?: true | undefined
-  /** The id of the invitation with which the node joined. */
+  /** The id of the private invitation with which the node joined. */
   readonly invitation?: string | undefined
+  /** Set if the node joined with a public invitation, or while its project admitted anyone by default. */
+  readonly isPublicMember?: true | undefined
   /** The number of the newest invitation when the node was last removed or forgotten. Only a later one readmits the node. */
   readonly removedAfter?: number | undefined
   /** The researcher's mark, which overrides membership of the fleet. */
@@ -93,7 +95,18 @@ export function applyDecision(
 export function asApplicant(record: MemberRecord): MemberRecord {
   if (imposedStatus(record) !== 'removed') return record
   const { decision: _, earlier: __, invitation: ___, isForgotten: ____, isOwn, ...rest } = record
-  return { ...rest, isOwn: isOwn === false ? false : undefined }
+  return { ...rest, isPublicMember: undefined, isOwn: isOwn === false ? false : undefined }
+}
+
+/** Whether the node is forgotten, with no decision against it. */
+export function isOnlyForgotten(record: MemberRecord | undefined): boolean {
+  return record?.isForgotten === true && (record.decision ?? 'approved') === 'approved'
+}
+
+/** Whether the record holds only what a node gets by joining with a public invitation. */
+export function isOnlyPublicMember({ isPublicMember, ...record }: MemberRecord): boolean {
+  const { created: _, name: __, personality: ___, ...rest } = record
+  return isPublicMember === true && Object.values(rest).every((value) => value === undefined)
 }
 
 export function subtractTotals(all: InheritedTotals, part: InheritedTotals | undefined): InheritedTotals {
@@ -122,6 +135,7 @@ export function mergeMembers(from: MemberRecord, to: MemberRecord): MemberRecord
     decision: decided.decision,
     earlier: decided.earlier,
     invitation: kept.invitation ?? to.invitation,
+    isPublicMember: kept.isPublicMember ?? to.isPublicMember,
     removedAfter: Math.max(decided.removedAfter ?? 0, to.removedAfter ?? 0) || undefined,
     isOwn: to.isOwn === false ? false : (kept.isOwn ?? to.isOwn),
   }

@@ -1,4 +1,4 @@
-import { type Application, invitationKeyOf, proveInvitation } from '@askee/compute-protocol/admission'
+import { type Application, invitationKeyOf, isInvitationProof } from '@askee/compute-protocol/admission'
 import {
   AskeeError,
   BoundedMap,
@@ -27,7 +27,15 @@ import type {
 } from '../api.ts'
 import type { RequesterComponents } from '../components.ts'
 import { type ApplicantName, updateApplicantName } from './applicant-name.ts'
-import { applyDecision, asApplicant, imposedStatus, type MemberRecord, personalitiesOf } from './member.ts'
+import {
+  applyDecision,
+  asApplicant,
+  imposedStatus,
+  isOnlyForgotten,
+  isOnlyPublicMember,
+  type MemberRecord,
+  personalitiesOf,
+} from './member.ts'
 import { StandingMover } from './standing-mover.ts'
 import { AdmissionStore } from './store.ts'
 
@@ -42,7 +50,14 @@ const HOST_NAME = /^[\w.-]+$/
 
 type Components = Pick<
   RequesterComponents,
-  'clock' | 'identity' | 'logger' | 'verifyFleetCertificate' | 'verifyPersonality' | 'restrictions'
+  | 'clock'
+  | 'identity'
+  | 'logger'
+  | 'verifyFleetCertificate'
+  | 'verifyPersonality'
+  | 'restrictions'
+  | 'checkPublicInvitation'
+  | 'listVolunteers'
 >
 
 interface Applicant extends ApplicantName {
@@ -58,6 +73,7 @@ interface Applicant extends ApplicantName {
 /** Stores the researcher's decisions and the volunteers' credentials. While it is closed, it admits no node. */
 export class AdmissionRegistry implements Admission {
   readonly #components: Components
+  readonly #defaultMode: AdmissionMode
   readonly #runningModes: () => readonly AdmissionMode[]
   readonly #applicants = new BoundedMap<NodeId, Applicant>(MAX_APPLICANTS)
   /** The nodes whose last application could not be stored. Without a record, they would be listed with a newcomer's standing. */
@@ -71,8 +87,13 @@ export class AdmissionRegistry implements Admission {
   #fleetRoot: Digest | null = null
 
   /** @param runningModes returns the mode of each running campaign */
-  constructor(components: Components, runningModes: () => readonly AdmissionMode[]) {
+  constructor(
+    components: Components,
+    defaultMode: AdmissionMode,
+    runningModes: () => readonly AdmissionMode[],
+  ) {
     this.#components = components
+    this.#defaultMode = defaultMode
     this.#runningModes = runningModes
     this.#mover = new StandingMover({
       clock: components.clock,
@@ -82,7 +103,9 @@ export class AdmissionRegistry implements Admission {
   }
 
   open(database: Database): void {
+    const { listVolunteers, clock } = this.#components
     this.#store = new AdmissionStore(database)
+    if (listVolunteers) this.#store.adoptVolunteers(listVolunteers, clock.now())
     this.#readFleetRoot()
   }
 
@@ -90,9 +113,8 @@ export class AdmissionRegistry implements Admission {
     this.#store = null
   }
 
-  /** The project's mode. */
   get mode(): AdmissionMode {
-    return this.#store === null ? 'approved' : (this.#store.policy.mode ?? 'anyone')
+    return this.#store === null ? 'approved' : (this.#store.policy.mode ?? this.#defaultMode)
   }
 
   policy(): AdmissionPolicy {
@@ -139,10 +161,10 @@ export class AdmissionRegistry implements Admission {
     }
   }
 
-  invitations(): ReturnType<Admission['invitations']> {
+  invitations(includesExpired = false): ReturnType<Admission['invitations']> {
     const now = this.#components.clock.now()
     return [...this.#opened().invitations.values()].flatMap(({ secret, number: _, ...invitation }) =>
-      secret !== null && now < invitation.until ? [invitation] : [],
+      secret !== null && (includesExpired || now < invitation.until) ? [invitation] : [],
     )
   }
 
@@ -231,16 +253,17 @@ export class AdmissionRegistry implements Admission {
     )
     const applicant = { ...named, seen, refusal: undefined, isOfSite, stop }
     this.#applicants.set(node, applicant)
-    const { decision, successor, isForgotten } = store.members.get(node) ?? {}
+    const { decision, successor } = store.members.get(node) ?? {}
     // An open project takes a forgotten machine that returns for a newcomer.
-    if (isForgotten && this.mode === 'anyone' && (decision ?? 'approved') === 'approved')
+    if (this.mode === 'anyone' && isOnlyForgotten(store.members.get(node)))
       store.write(['member', node, asApplicant(this.#recordOf(node))])
     if (decision !== 'blocked' && successor === undefined) {
       if (certificate !== null) this.#certify(node, certificate)
       const refusals = invitations.map((invitation) => this.#redeem(node, invitation))
-      this.#applicants.set(node, { ...applicant, refusal: refusals.findLast(Boolean) })
+      const publicRefusal = isOfSite ? undefined : this.#redeemPublic(node, invitations)
+      this.#applicants.set(node, { ...applicant, refusal: refusals.findLast(Boolean) ?? publicRefusal })
       const record = store.members.get(node)
-      if (record !== undefined && record.name !== applicant.name)
+      if (record !== undefined && !isOnlyPublicMember(record) && record.name !== applicant.name)
         store.write(['member', node, { ...record, name: applicant.name }])
     }
     if (claim !== undefined) this.#mover.bind(claim, store.members.get(node))
@@ -304,7 +327,8 @@ export class AdmissionRegistry implements Admission {
   members(others: Iterable<NodeId> = [], includesForgotten = false): Member[] {
     const { members } = this.#opened()
     const modes = this.#modes()
-    return [...new Set([...members.keys(), ...this.#applicants.keys(), ...others])].flatMap((node) => {
+    const listed = members.entries().flatMap(([node, record]) => (isOnlyPublicMember(record) ? [] : [node]))
+    return [...new Set([...listed, ...this.#applicants.keys(), ...others])].flatMap((node) => {
       if (this.#unstored.has(node) && !members.has(node)) return []
       const { name, label, decision, invitation, created, isForgotten, isDisputed, successor, site } =
         this.#recordOf(node)
@@ -343,8 +367,10 @@ export class AdmissionRegistry implements Admission {
         return 'waiting'
       case 'fleet':
         return this.#isInFleet(record) ? 'admitted' : 'fleet-only'
+      case 'any-invitation':
       case 'invited':
         if (record?.invitation !== undefined) return 'admitted'
+        if (record?.isPublicMember && mode === 'any-invitation') return 'admitted'
         return applicant?.refusal ?? 'invitation-needed'
     }
   }
@@ -401,8 +427,7 @@ export class AdmissionRegistry implements Admission {
     if (invitation === undefined) return undefined
     const { id, secret, until, number, machines, maxMachines, isOwn, site } = invitation
     if (secret === null || clock.now() >= until) return 'invitation-ended'
-    // Digests are compared, so that the time of the comparison reveals nothing about the proof.
-    if (digestOf(utf8(proof)) !== digestOf(utf8(proveInvitation(secret, identity.id, node)))) return undefined
+    if (!isInvitationProof(proof, secret, identity.id, node)) return undefined
     if (site !== undefined) {
       // A machine that already has a record remains a separate member.
       if (store.members.has(node)) return undefined
@@ -419,6 +444,22 @@ export class AdmissionRegistry implements Admission {
     if (machines >= (maxMachines ?? MAX_MEMBERS)) return 'invitation-full'
     store.write(['member', node, { ...record, invitation: id, isOwn: record.isOwn ?? (isOwn || undefined) }])
     this.#listeners.emit(node)
+    return undefined
+  }
+
+  /** Lets the node join with a public invitation, while a mode accepts those. Such an invitation undoes no removal. */
+  #redeemPublic(node: NodeId, presented: Application['invitations']): Applicant['refusal'] {
+    if (![this.mode, ...this.#modes()].some((mode) => mode === 'any-invitation' || mode === 'anyone'))
+      return undefined
+    const store = this.#opened()
+    const stored = this.#recordOf(node)
+    const record = isOnlyForgotten(stored) ? asApplicant(stored) : stored
+    if (record.isPublicMember || record.site || imposedStatus(record) === 'removed') return undefined
+    const state = this.#components.checkPublicInvitation?.(node, presented)
+    if (state !== 'valid') return state && 'invitation-ended'
+    if (store.members.size >= MAX_MEMBERS) store.evictPublicMembers(this.#components.listVolunteers?.() ?? [])
+    if (store.members.size >= MAX_MEMBERS) return 'invitation-full'
+    store.write(['member', node, { ...record, name: undefined, isPublicMember: true }])
     return undefined
   }
 
@@ -441,10 +482,11 @@ export class AdmissionRegistry implements Admission {
     this.#fleetRoot = fleet === null ? null : digestOf(utf8(fleet))
   }
 
-  /** The node's stored record, or a new one. */
+  /** The node's stored record, or a new one. A public membership lasts for years, so it alone stores no name. */
   #recordOf(node: NodeId): MemberRecord {
     const stored = this.#opened().members.get(node)
-    return stored ?? { created: this.#components.clock.now(), name: this.#applicants.get(node)?.name }
+    if (stored !== undefined && !isOnlyPublicMember(stored)) return stored
+    return { created: this.#components.clock.now(), ...stored, name: this.#applicants.get(node)?.name }
   }
 
   #opened(): AdmissionStore {

@@ -1,7 +1,7 @@
-import type { Digest, NodeId } from '@askee/core'
+import type { Digest, NodeId, Timestamp } from '@askee/core'
 import { type Database, pinCommits } from '@askee/store'
 import type { AdmissionPolicy, PrivateInvitation } from '../api.ts'
-import { type MemberRecord, placeOf } from './member.ts'
+import { isOnlyPublicMember, type MemberRecord, placeOf } from './member.ts'
 
 export interface InvitationRecord extends Omit<PrivateInvitation, 'secret'> {
   /** The order of creation, from 1. Unlike a time, it is not affected by a change of the clock. */
@@ -30,7 +30,7 @@ export class AdmissionStore {
 
   constructor(database: Database) {
     this.#database = database
-    const rows = database.prepare('SELECT kind, key, value FROM admission').all() as Record<
+    const rows = database.prepare("SELECT * FROM admission WHERE kind != 'upgrade'").all() as Record<
       'kind' | 'key' | 'value',
       string
     >[]
@@ -40,6 +40,23 @@ export class AdmissionStore {
   /** Writes the rows in one durable transaction. If that fails, nothing changes. */
   write(...rows: Row[]): void {
     this.#commit(rows)
+  }
+
+  /**
+   * Completes the journal's migration 19, which cannot read the list of volunteers. If the project never chose a mode, its
+   * volunteers and the nodes with a live consent in its campaigns become members. Later calls do nothing.
+   */
+  adoptVolunteers(listVolunteers: () => readonly NodeId[], now: Timestamp): void {
+    if (this.#database.prepare("SELECT 1 FROM admission WHERE kind = 'upgrade'").get() === undefined) return
+    const select =
+      "SELECT substr(key, 6) FROM records WHERE key GLOB 'node/*' AND value ->> 'consentExpires' > ?"
+    const workers = this.#database.prepare(select).pluck().all(now) as NodeId[]
+    const nodes = this.policy.mode === null ? [...new Set([...listVolunteers(), ...workers])] : []
+    const rows = nodes.flatMap((node): Row[] => {
+      const record = this.members.get(node) ?? { created: now }
+      return record.site || record.successor ? [] : [['member', node, { ...record, isPublicMember: true }]]
+    })
+    this.#commit(rows, () => this.#database.exec("DELETE FROM admission WHERE kind = 'upgrade'"))
   }
 
   /** Writes the records of a retired node and of its successor, and moves its count of right results. */
@@ -64,6 +81,13 @@ export class AdmissionStore {
       for (const node of nodes) for (const statement of [member, conduct]) statement.run(node)
     })
     for (const node of nodes) this.members.delete(node)
+  }
+
+  /** Deletes the mere public members that are no longer among the volunteers. They need a valid invitation to return. */
+  evictPublicMembers(volunteers: readonly NodeId[]): void {
+    const kept = new Set(volunteers)
+    const gone = [...this.members].filter(([node, record]) => isOnlyPublicMember(record) && !kept.has(node))
+    this.delete(gone.map(([node]) => node))
   }
 
   /** The fuel that the stored campaigns credit to a node. */

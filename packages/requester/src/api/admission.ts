@@ -9,7 +9,7 @@ import type { NodeId, Timestamp } from '@askee/core'
 export type { AdmissionMode, AdmissionStatus, InheritedTotals, Standing }
 
 export interface AdmissionPolicy {
-  /** The mode of every campaign without its own. Null, which means `anyone`, until the researcher chooses one. */
+  /** The mode of every campaign without its own. Null until the researcher chooses one. */
   readonly mode: AdmissionMode | null
   /** The root certificate, in PEM, of the project's fleet. Its machines count as the researcher's own. */
   readonly fleet: string | null
@@ -77,14 +77,18 @@ export type MoveHandler = (from: NodeId, to: NodeId) => Omit<InheritedTotals, 'c
 
 /** Decides who may work for a requester. Each change is on disk, and in effect, when its method returns. */
 export interface Admission {
+  /** The mode of every campaign without its own: the one that the researcher chose, or else the default. */
+  readonly mode: AdmissionMode
   policy(): AdmissionPolicy
   /** @throws AskeeError `admission/no-fleet` */
   setPolicy(change: Partial<AdmissionPolicy>): void
   addInvitation(invitation: PrivateInvitation): void
   /** Lets no further machine join with the invitation. Those that have joined stay. Ignores an unknown id. */
   withdrawInvitation(id: string): void
-  /** The private invitations that are neither withdrawn nor expired, with the number of machines that joined with each. */
-  invitations(): (Omit<PrivateInvitation, 'secret'> & { readonly machines: number })[]
+  /** The private invitations that are not withdrawn, with the number of machines that joined with each. Default: no expired one. */
+  invitations(
+    includesExpired?: boolean,
+  ): (Omit<PrivateInvitation, 'secret'> & { readonly machines: number })[]
   change(node: NodeId, change: MemberChange): void
   /**
    * Gives the standing that `former` has or had to `node`, and lifts its block. No earlier recovery code moves it again.
@@ -116,7 +120,7 @@ export interface Admission {
   onSiteNodeDeleted(listener: (node: NodeId, site: NodeId) => void): () => void
   /** Derives the node's standing from admission, trust and its own report. O(1) for an unrestricted node. */
   standingOf(node: NodeId): Standing
-  /** The nodes with a stored record, those that applied with a name or in vain, and `others`, unless retired, or forgotten and gone. */
+  /** The nodes with more than a public membership, those that applied with a name or in vain, and `others`, unless retired, or forgotten and gone. */
   members(others?: Iterable<NodeId>, includesForgotten?: boolean): Member[]
   /** Whether the node may work for a campaign of this mode, by default the project's. O(1). */
   statusOf(node: NodeId, mode?: AdmissionMode): AdmissionStatus

@@ -22,12 +22,6 @@ import type { JobWaits } from './waits.ts'
 /** The running campaigns, or all campaigns of the jobs that have one of these campaign ids or idempotency keys. */
 export type CampaignSelection = 'running' | readonly string[]
 
-export interface CampaignTotals {
-  readonly campaigns: number
-  /** Whether any job was submitted under the project's admission mode, instead of a mode of its own. */
-  readonly hasUsedAdmission: boolean
-}
-
 /** A volunteer's offer and current load in one campaign. */
 export interface VolunteerLoad {
   readonly campaign: CampaignId
@@ -69,7 +63,7 @@ export interface Requester extends Startable {
   submit(request: CampaignRequest): Promise<CampaignId>
   /** All campaigns, newest first. The cost of a selection does not depend on the number of other ended campaigns. */
   list(only?: CampaignSelection): readonly CampaignSummary[]
-  totals(): CampaignTotals
+  countCampaigns(): number
   /**
    * Resolves a campaign id, or a unique prefix of at least four characters.
    * @throws AskeeError `compute/unknown-campaign`, or `compute/ambiguous-campaign` with the candidates

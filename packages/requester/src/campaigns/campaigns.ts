@@ -21,8 +21,6 @@ export class CampaignRegistry {
   #nextPosition = 0
   /** For each job, the ended campaigns that name it in `job.id`. */
   readonly #endedParts = new Map<string, Set<CampaignId>>()
-  /** The number of ended campaigns for which {@link usesProjectAdmission} is true. */
-  #endedWithProjectAdmission = 0
   /** The campaigns that are still being created, by idempotency key. */
   readonly #creating = new Map<string, Promise<CampaignId>>()
   readonly #keys = new Map<CampaignId, string>()
@@ -30,10 +28,6 @@ export class CampaignRegistry {
 
   get size(): number {
     return this.#all.size
-  }
-
-  get hasEndedWithProjectAdmission(): boolean {
-    return this.#endedWithProjectAdmission > 0
   }
 
   restoreKeys(keys: Iterable<JournaledKey>): void {
@@ -68,7 +62,6 @@ export class CampaignRegistry {
     this.#unindex(id)
     this.#put({ signed: { id, manifest: { purpose } }, summary })
     if (job?.id !== undefined) getOrInsert(this.#endedParts, job.id, () => new Set()).add(id)
-    if (usesProjectAdmission(summary)) this.#endedWithProjectAdmission++
   }
 
   delete(id: CampaignId): void {
@@ -86,7 +79,6 @@ export class CampaignRegistry {
   clear(): void {
     for (const map of [this.#all, this.#current, this.#positions, this.#endedParts]) map.clear()
     for (const map of [this.#creating, this.#keys, this.#idsByKey]) map.clear()
-    this.#endedWithProjectAdmission = 0
   }
 
   /** The campaign, if it is still running or has undelivered settlements. O(1). */
@@ -161,19 +153,10 @@ export class CampaignRegistry {
     this.#current.delete(id)
     const summary = this.ended(id)
     if (summary === undefined) return
-    if (usesProjectAdmission(summary)) this.#endedWithProjectAdmission--
     const job = summary.job?.id ?? ''
     const parts = this.#endedParts.get(job)
     if (parts?.delete(id) && parts.size === 0) this.#endedParts.delete(job)
   }
-}
-
-/** False for a campaign with a mode of its own, and for those of versions without admission, which recorded no format. */
-export function usesProjectAdmission({
-  job,
-  admission,
-}: { readonly [Key in 'job' | 'admission']?: CampaignSummary[Key] | undefined }): boolean {
-  return job?.format !== undefined && admission === undefined
 }
 
 function isEnded(campaign: Campaign | EndedCampaign): campaign is EndedCampaign {

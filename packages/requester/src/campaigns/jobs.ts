@@ -5,7 +5,6 @@ import type {
   CampaignRequest,
   CampaignSelection,
   CampaignSummary,
-  CampaignTotals,
   QueueEntry,
   TaskNames,
 } from '../api.ts'
@@ -14,7 +13,7 @@ import type { CoordinatorEffect } from '../coordinator/state/events.ts'
 import type { TaskRecord } from '../coordinator/state/task.ts'
 import type { CampaignBlockIndex } from '../transfers/campaign-blocks.ts'
 import type { Campaign } from './campaign.ts'
-import { type CampaignRegistry, usesProjectAdmission } from './campaigns.ts'
+import type { CampaignRegistry } from './campaigns.ts'
 import { countOutcomes, hasTaskFailed } from './catalog.ts'
 import { ObstacleFinder, type Obstacles } from './obstacles.ts'
 import { buildCampaignSummary, type CampaignReportInput } from './report.ts'
@@ -41,14 +40,6 @@ export class JobQueue {
     if (only === 'running') return this.#summarizeAll(campaigns.running().map(({ signed }) => signed.id))
     const named = only.flatMap((name) => campaigns.resolve(name) ?? [])
     return this.#summarizeAll(this.#partsOf(new Set(named.map((id) => this.#jobOf(id)))))
-  }
-
-  totals(): CampaignTotals {
-    const { campaigns, journal } = this.#ctx
-    const uses = ({ signed, state }: Campaign): boolean =>
-      usesProjectAdmission({ job: journal.catalog.get(signed.id).job, admission: state.config.admission })
-    const hasUsedAdmission = campaigns.hasEndedWithProjectAdmission || campaigns.currents().some(uses)
-    return { campaigns: campaigns.size, hasUsedAdmission }
   }
 
   /** A job's campaigns, newest first. */

@@ -165,17 +165,6 @@ it('CMP-18 lists only the running campaigns, or the jobs of given ids and keys',
   expect([idsOf([held]), idsOf(['key'])]).toEqual([[held, later], []])
 })
 
-it('CMP-18 knows whether a job has used the admission mode of the project, until that job is deleted', async () => {
-  const { requester } = await finishCampaign()
-  expect(requester.totals()).toEqual({ campaigns: 1, hasUsedAdmission: false })
-  const id = await requester.submit(request({ a: 0 }, { job: { format: 'task' } }))
-  expect(requester.totals()).toEqual({ campaigns: 2, hasUsedAdmission: true })
-  await cluster.time.until(() => summaryOf(requester, id)?.ended !== undefined)
-  expect(requester.totals()).toEqual({ campaigns: 2, hasUsedAdmission: true })
-  await requester.delete([id], true)
-  expect(requester.totals()).toEqual({ campaigns: 1, hasUsedAdmission: false })
-})
-
 it('OPS-4 deletes only what has ended and was fetched, and frees its files and its key', async () => {
   const { requester, id, results } = await finishCampaign()
   const running = await requester.submit(request({ a: 0 }, { held: true }))

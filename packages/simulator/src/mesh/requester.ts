@@ -173,6 +173,8 @@ export class SimulatedRequester extends Computer<Requester> {
       },
       {
         journal: DEFAULTS.journal,
+        // A scenario without a plan of admission has no invitations.
+        admission: 'anyone',
         refereeCpus: refereeCpusOf(this.hardware.cpus),
         refereeMemoryBytes: Math.max(4, this.hardware.cpus) * GIB,
         silence: scale * DEFAULTS.silence,

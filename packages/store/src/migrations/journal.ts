@@ -203,4 +203,9 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
       PRIMARY KEY (campaign, task, call)
     ) STRICT;`,
   },
+  {
+    // A project that never chose a mode needs invitations now. The row makes its next start admit the volunteers that it has.
+    version: 19,
+    sql: "INSERT OR REPLACE INTO admission VALUES ('upgrade', '', 'true');",
+  },
 ]

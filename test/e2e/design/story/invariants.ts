@@ -93,7 +93,8 @@ export async function checkRights(story: Story): Promise<string[]> {
       'counts as the researcher’s own': listed?.own === true && !one.isOwn,
     })
   })
-  const expectedMode = model.lab.isClosed ? 'approved' : model.lab.isPrivate ? 'invited' : 'anyone'
+  const defaultMode = model.lab.isOld ? 'anyone' : 'any-invitation'
+  const expectedMode = model.lab.isClosed ? 'approved' : model.lab.isPrivate ? 'invited' : defaultMode
   return [
     ...ofVolunteers,
     ...violations({ [`lab admits ${mode}, not ${expectedMode}`]: mode !== expectedMode }),
@@ -196,7 +197,7 @@ function describeVolunteer(story: Story, one: Volunteer): Truths<VolunteerState 
     blocked: one.decision === 'blocked',
     waiting: isRefused && one.decision === 'none',
     // A restored computer presents its invitation only while it has a consent.
-    'not-admitted': isRefused || (model.lab.isPrivate && one.isRestored && consent !== 'live'),
+    'not-admitted': isRefused || (one.isRestored && consent !== 'live'),
     excluded: isCaught(story, one) || one.decision === 'blocked',
     'consent-ended': consent !== 'live',
     paused: one.isPaused,

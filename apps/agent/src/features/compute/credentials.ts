@@ -1,4 +1,5 @@
 import { MAX_MACHINE_NAME_LENGTH } from '@askee/client'
+import { publicSecretOf } from '@askee/compute-protocol/admission'
 import type { ConsentRegistry } from '@askee/consent'
 import { toHex } from '@askee/core'
 import type { InvitationService } from '@askee/discovery'
@@ -18,8 +19,8 @@ export interface MachineCredentials {
 }
 
 export interface CredentialSources {
-  /** Holds the secrets of the private invitations that the user opened. */
-  readonly invitations: Pick<InvitationService, 'secrets'>
+  /** Holds the secrets of the private invitations that the user opened, and this node's own invitations. */
+  readonly invitations: Pick<InvitationService, 'secrets' | 'listPublic'>
   readonly personality: Pick<PersonalityService, 'announcementFor'>
   /** Whether this node has stopped itself, because its data was copied or rolled back. */
   readonly isStopped: () => boolean
@@ -46,13 +47,16 @@ export function openMachineCredentials(
     },
     presentTo(requester) {
       // An invitation that was only opened is not used.
-      const isAccepted = (invitation: string): boolean =>
-        consents
-          .list()
-          .some(({ id, live, manifest }) => id === invitation && live && manifest.requester === requester)
-      const secrets = invitations
-        .secrets()
-        .flatMap(({ invitation, secret }) => (isAccepted(invitation) ? secret : []))
+      const accepted = consents
+        .list()
+        .filter(({ live, manifest }) => live && manifest.requester === requester)
+      // Only the last few are presented, so those of private invitations come last.
+      const secrets = [
+        ...accepted.map(({ signed }) => publicSecretOf(signed)),
+        ...invitations
+          .secrets()
+          .flatMap(({ invitation, secret }) => (accepted.some(({ id }) => id === invitation) ? secret : [])),
+      ]
       return {
         name,
         secrets,

@@ -27,6 +27,7 @@ import type { AgentContext, FaultInjectionWrappers } from '../../runtime/context
 import type { AgentStores } from '../../runtime/stores.ts'
 import { AGENT_VERSION } from '../../version.ts'
 import { type ConsentService, createConsentService } from '../consents/service.ts'
+import { checkPublicInvitation } from '../invitations/public-access.ts'
 import type { NodeKeyService } from '../keys/service.ts'
 import type { KnownPeers } from '../network/known-peers.ts'
 import { publishTrustReports, requesterReputation } from '../trust/service.ts'
@@ -103,6 +104,9 @@ export function createComputeService(
       identity,
       verifyToken,
       verifyFleetCertificate,
+      checkPublicInvitation: (node, presented) =>
+        checkPublicInvitation(components.invitations, identity.id, node, presented),
+      listVolunteers: () => trust.volunteers.all().map(({ node }) => node),
       verifyPersonality: (announcement) => personality.verify(announcement),
       revocations,
       blocks,

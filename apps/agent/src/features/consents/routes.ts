@@ -7,7 +7,7 @@ import {
   TRIAL_CHOICES,
   type VolunteerChoices,
 } from '@askee/client'
-import { type ConsentChoices, type ConsentEntry, inspectToken } from '@askee/consent'
+import { type ConsentChoices, type ConsentEntry, inspectToken, verifyConsentManifest } from '@askee/consent'
 import { AskeeError, errorCode, errorText, isExpiryInDoubt, type NodeId } from '@askee/core'
 import { enforcesCpuLimit } from '@askee/sandbox'
 import type { Uses } from '../../http/components.ts'
@@ -154,6 +154,8 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     },
     signManifest: ({ body }) => {
       const manifest = signOwnManifest(components, body)
+      const { id, until } = verifyConsentManifest(manifest).manifest
+      invitations.addFile({ id, manifest, until })
       components.signedCodes.recordFile('invitation-file', body.purpose, body.validForMs)
       return { manifest }
     },

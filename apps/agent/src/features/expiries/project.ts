@@ -7,6 +7,7 @@ import { HOUR } from '@askee/core/units'
 import type { IssuedInvitation } from '@askee/discovery'
 import type { Uses } from '../../http/components.ts'
 import type { Expiry } from './list.ts'
+import { FILE_TERMS, formatTermOptions, INVITATION_TERMS, OWN_INVITATION_TERMS } from './term-options.ts'
 
 type Components = Uses<'invitations' | 'requester' | 'roster' | 'signedCodes'>
 
@@ -59,35 +60,39 @@ function listInvitations({ invitations, requester, init }: Components, now: Time
   const issued = invitations.issued()
   const near = issued.filter(({ created: since, until }) => isAnnounced({ since, until }, now))
   if (near.length === 0) return []
-  const limits = new Map(requester.admission.invitations().map((one) => [one.id, one]))
+  const limits = new Map(requester.admission.invitations(true).map((one) => [one.id, one]))
   // Verifying a manifest is slow, so only those that can be or replace an entry are read.
   const earliest = Math.min(...near.map(({ until }) => until))
   const candidates = issued.filter(({ until }) => until >= earliest).map(readInvitation)
   const audiences = Map.groupBy(candidates, ({ audience }) => audience)
   const nearIds = new Set(near.map(({ id }) => id))
-  return candidates.flatMap(({ id, until, access, domain, purpose, audience }): Expiry[] => {
+  return candidates.flatMap(({ id, until, access, domain, purpose, audience, manifest }): Expiry[] => {
     if (!nearIds.has(id)) return []
     const limit = limits.get(id)
-    // Each site needs an invitation of its own. The label of an expired one is no longer known.
+    // Each site needs an invitation of its own.
     const isReplaced = audiences
       .get(audience)
-      ?.some(
-        (one) =>
-          one.until > until && (limit === undefined || limits.get(one.id)?.site?.label === limit.site?.label),
-      )
+      ?.some((one) => one.until > until && limits.get(one.id)?.site?.label === limit?.site?.label)
     const isUsedUp = limit !== undefined && limit.machines >= (limit.maxMachines ?? Number.POSITIVE_INFINITY)
     // Most invitations have done their job when they expire. A site and a domain depend on theirs.
     const isStillNeeded = until > now || access === 'site' || domain !== null
     if (isReplaced || isUsedUp || !isStillNeeded) return []
-    const site = ` --site ${shellQuote(limit?.site?.label ?? 'NAME')}`
-    const option = { public: '', private: limit?.isOwn ? ' --own' : ' --private', site }[access]
+    const options = [
+      formatTermOptions(
+        manifest,
+        limit?.isOwn || access === 'site' ? OWN_INVITATION_TERMS : INVITATION_TERMS,
+      ),
+      access === 'site' && `--site ${shellQuote(limit?.site?.label ?? 'NAME')}`,
+      limit?.isOwn ? '--own' : access === 'private' && '--private',
+      limit?.maxMachines && `--max-machines ${limit.maxMachines}`,
+    ]
     const isPublished = domain !== null && domain !== init.domain
     const message = [
       `The ${access} invitation ${id.slice(0, 8)} for ${JSON.stringify(purpose)} ${formatExpiry(until, now)}, with its links, codes and page.`,
       access === 'site'
         ? "The site's new agents need a valid invitation."
         : 'Computers that have joined are not affected.',
-      `To admit more, publish a new one: askee invite create --purpose ${shellQuote(purpose)}${option}`,
+      `To admit more, publish a new one: askee invite create ${options.filter(Boolean).join(' ')}`,
       ...(isPublished
         ? [`--domain ${shellQuote(domain)} and then: askee announce ${shellQuote(domain)}`]
         : []),
@@ -97,17 +102,28 @@ function listInvitations({ invitations, requester, init }: Components, now: Time
 }
 
 /** An invitation replaces an earlier one with the same `audience`. */
-function readInvitation({ id, until, manifest, access }: IssuedInvitation) {
-  const { domain, terms } = verifyConsentManifest(manifest).manifest
+function readInvitation({ id, until, manifest: signed, access }: IssuedInvitation) {
+  const { manifest } = verifyConsentManifest(signed)
+  const { domain, terms } = manifest
   const purpose = terms.purposes.join('; ')
-  return { id, until, access, domain, purpose, audience: JSON.stringify([access, domain, purpose]) }
+  return { id, until, access, domain, purpose, manifest, audience: JSON.stringify([access, domain, purpose]) }
 }
 
-function listInvitationFiles({ signedCodes }: Components, now: Timestamp): Expiry[] {
+function listInvitationFiles({ signedCodes, invitations }: Components, now: Timestamp): Expiry[] {
   return signedCodes.list('invitation-file').flatMap(({ kind, subject, ...validity }): Expiry[] => {
     const { until: at } = validity
     if (at <= now || !isAnnounced(validity, now)) return []
-    const message = `The invitation file for ${JSON.stringify(subject)} ${formatExpiry(at, now)}. Computers that have agreed are not affected. To admit more, sign a new one, with the options for your terms: askee consent offer --purpose ${shellQuote(subject)}`
+    const file = invitations
+      .listPublic()
+      .flatMap(({ isFile, isValid, manifest }) =>
+        isFile && isValid ? verifyConsentManifest(manifest).manifest : [],
+      )
+      .sort((a, b) => b.until - a.until)
+      .find(({ terms }) => terms.purposes.join('; ') === subject)
+    // It was withdrawn.
+    if (file === undefined) return []
+    const domain = file.domain === null ? '' : ` --domain ${shellQuote(file.domain)}`
+    const message = `The invitation file for ${JSON.stringify(subject)} ${formatExpiry(at, now)}. Computers that have agreed are not affected. To admit more, sign a new one: askee consent offer ${formatTermOptions(file, FILE_TERMS)}${domain}`
     return [{ kind, subject, at, message }]
   })
 }

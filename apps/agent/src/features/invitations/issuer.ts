@@ -6,7 +6,6 @@ import { createIdentity } from '@askee/keys'
 import type { z } from 'zod'
 import type { Uses } from '../../http/components.ts'
 import { signOwnManifest } from '../consents/terms.ts'
-import { listActiveVolunteers } from '../volunteers/roster.ts'
 import { withdrawUnlistedInvitations } from './service.ts'
 
 type InvitationLimits = { maxMachines: number | null; machines: number; isOwn: boolean }
@@ -19,13 +18,13 @@ export interface InvitationIssuer {
 }
 
 export function createInvitationIssuer(
-  components: Uses<'invitations' | 'recoveryTerms' | 'requester' | 'trust'>,
+  components: Uses<'invitations' | 'recoveryTerms' | 'requester'>,
 ): InvitationIssuer {
-  const { invitations, init, trust, clock } = components
+  const { invitations, init } = components
   const { admission } = components.requester
   const linkOptions = () => ({
     includesPrivate: true,
-    isRestricted: (admission.policy().mode ?? 'anyone') !== 'anyone',
+    isRestricted: admission.mode !== 'anyone' && admission.mode !== 'any-invitation',
   })
   const toView = (invitation: OwnInvitation, limits?: InvitationLimits): OwnInvitationView => {
     const { id, publicLink } = invitation
@@ -60,11 +59,6 @@ export function createInvitationIssuer(
       if (secret) {
         // The key is discarded, so that no node can pose as the site.
         const site = label && { site: { id: createIdentity(components.random).id, label } }
-        // Own machines and sites join a public project without closing it.
-        const isPublic =
-          invitations.own().length > 0 || listActiveVolunteers(trust.volunteers, clock.now()).length > 0
-        if (admission.policy().mode === null && !((isOwn || site) && isPublic))
-          admission.setPolicy({ mode: 'invited' })
         admission.addInvitation({ id, secret, until, maxMachines, isOwn, ...site })
       }
       withdrawUnlistedInvitations(admission, invitations)

@@ -19,15 +19,7 @@ import { listOwnNetworkWarnings } from './own-network.ts'
 /** Handlers that create and open invitations. None of them grants consent. */
 export function createInvitationHandlers(
   components: Uses<
-    | 'consents'
-    | 'domains'
-    | 'inbox'
-    | 'invitations'
-    | 'mesh'
-    | 'recoveryTerms'
-    | 'requester'
-    | 'signedCodes'
-    | 'trust'
+    'consents' | 'domains' | 'inbox' | 'invitations' | 'mesh' | 'recoveryTerms' | 'requester' | 'signedCodes'
   >,
 ): RouteHandlers<typeof invitationRoutes> {
   const { invitations, domains, consents } = components

@@ -44,7 +44,7 @@ export function createNodeHandlers(
     status: async ({ query }) => {
       const own = components.worker.status()
       const { credit, leases, worked, ...worker } = { ...own, ...components.contributions.addInherited(own) }
-      const { campaigns: total, hasUsedAdmission } = components.requester.totals()
+      const total = components.requester.countCampaigns()
       const campaigns = summarizeCampaigns(listCampaignsWithTransfers(components.requester, 'running'), total)
       const entries = components.consents.list()
       const needsPath = createPathFilter(entries, campaigns.running.length > 0)
@@ -90,7 +90,6 @@ export function createNodeHandlers(
         keyAlarms: components.keyUsage.alarms(),
         consents: await summarizeConsents(entries, components.worker),
         campaigns,
-        hasUsedAdmission,
         audit: toAuditHealthView(components.audit.log, components.audit.watch),
       }
     },

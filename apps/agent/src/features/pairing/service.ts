@@ -12,7 +12,7 @@ import { offerPairing, type PairingOffer, redeemPairingCode } from '@askee/disco
 import type { Uses } from '../../http/components.ts'
 import { createInvitationIssuer, type InvitationIssuer } from '../invitations/issuer.ts'
 
-type Components = Uses<'credentials' | 'invitations' | 'mesh' | 'recoveryTerms' | 'requester' | 'trust'>
+type Components = Uses<'credentials' | 'invitations' | 'mesh' | 'recoveryTerms' | 'requester'>
 
 interface Pairing {
   readonly offer: PairingOffer

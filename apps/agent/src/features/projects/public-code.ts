@@ -14,9 +14,9 @@ export function findPublicCode(
   id: string | null,
   domain: string | undefined,
 ): string | undefined {
-  const mode = requester.admission.policy().mode ?? 'anyone'
+  const { mode } = requester.admission
   if (mode === 'invited' || mode === 'fleet' || mesh.addresses().length === 0) return undefined
-  const all = invitations.own({ includesEnded: true, isRestricted: mode !== 'anyone' })
+  const all = invitations.own({ includesEnded: true, isRestricted: mode === 'approved' })
   const own = all.find((one) => one.id === id)
   if (own === undefined || own.isWithdrawn) return undefined
   const read = ({ manifest }: OwnInvitation) => verifyConsentManifest(manifest).manifest

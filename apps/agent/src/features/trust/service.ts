@@ -47,9 +47,7 @@ export function publishTrustReports(
     if (event.type !== 'accused' || event.accusation.offence !== 'broken-commitment') return
     const { node, evidence } = event.accusation
     const campaign = requester.list([event.campaign]).find(({ id }) => id === event.campaign)
-    const isOpen =
-      campaign !== undefined &&
-      (campaign.admission ?? requester.admission.policy().mode ?? 'anyone') === 'anyone'
+    const isOpen = campaign !== undefined && (campaign.admission ?? requester.admission.mode) === 'anyone'
     // The proof reveals the consent, and digests of inputs and results, from which small values can be guessed.
     if (isOpen && agreements.agreed().has(node)) void proofs.publish('broken-commitment', evidence)
   })

@@ -35,8 +35,8 @@ export function createAdmissionHandlers(
 ): RouteHandlers<typeof admissionRoutes> {
   const { requester, worker, consents, credentials, trust, mesh } = components
   const view = (): AdmissionView => {
-    const { mode, fleet } = requester.admission.policy()
-    return { mode: mode ?? 'anyone', fleet: fleet && parseFleetRoot(fleet).fingerprint }
+    const { fleet } = requester.admission.policy()
+    return { mode: requester.admission.mode, fleet: fleet && parseFleetRoot(fleet).fingerprint }
   }
   const participation = (): ParticipationView => {
     const requesters = new Set(

@@ -57,6 +57,7 @@ it('BEH-5 BEH-6 TRU-2 gives no work to an impostor that has a volunteer’s keys
     minReputation: 0,
   }
   const client = createControlClient(volunteer.socket)
+  requester.requester.admission.change(volunteer.node, { decision: 'approved' })
   await client.grant({ ...terms, textDigest: digestOfConsentText(await client.consentText(terms)) })
   await compute(requester)
   expect(await behavior(requester)).toMatchObject({ peer: volunteer.node, phase: 'baseline', alarm: null })

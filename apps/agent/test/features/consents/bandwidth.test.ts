@@ -29,6 +29,7 @@ async function grant(worker: Agent, requester: Agent, storageGbMax: number): Pro
     maxDurationHours: 1,
     minReputation: 0,
   }
+  requester.requester.admission.change(worker.node, { decision: 'approved' })
   const text = await client.consentText(terms)
   return (await client.grant({ ...terms, textDigest: digestOfConsentText(text) })).id
 }

@@ -102,7 +102,9 @@ it('DIS-6 announces an invitation until a later one replaces it, but none that l
   setDay(23.1)
   await invite({ purpose: 'another purpose' })
   expect(await idsOf(lab.client)).toEqual([`invitation-${id}`])
-  expect((await lab.client.expiries())[0]?.message).toMatch(/askee invite create --purpose corals$/)
+  expect((await lab.client.expiries())[0]?.message).toMatch(
+    /askee invite create --purpose corals --name Reef$/,
+  )
   await invite()
   expect(await idsOf(lab.client)).toEqual([])
 })
@@ -128,7 +130,22 @@ it("DIS-6 announces a site's invitation although another site has a later one", 
   setDay(24)
   await invite({ private: { site: 'south' } })
   expect(await idsOf(lab.client)).toEqual([`invitation-${id}`])
-  expect((await lab.client.expiries())[0]?.message).toMatch(/--purpose corals --site north$/)
+  expect((await lab.client.expiries())[0]?.message).toMatch(/--purpose corals --name Reef --site north$/)
+})
+
+const TERMS =
+  "--purpose corals --name 'Reef lab' --kinds ml-training,data-processing --about task,personal --hours 36 --renewals 0 --cpu-percent 50 --ram-mb 4096 --storage-gb 0.5 --bandwidth-mbps 20 --task-hours 48 --valid-hours 48"
+
+it.for([
+  [`invite create ${TERMS} --private --max-machines 3`, 1.9],
+  [`invite create ${TERMS} --own --max-machines 1`, 1.9],
+  [`invite create ${TERMS} --site north --own`, 2.1],
+  [`consent offer ${TERMS} --domain reef.example`, 1.9],
+] as const)('CMP-25 the advice for an expiring invitation keeps all terms of: %s', async ([command, day]) => {
+  const { lab, setDay } = await createFixture()
+  await run(lab, ...(command.match(/'[^']*'|\S+/g) ?? []).map((word) => word.replaceAll("'", '')))
+  setDay(day)
+  expect((await lab.client.expiries())[0]?.message.split(': askee ')[1]).toBe(command)
 })
 
 it('DIS-6 announces an invitation file until a later one has its purpose, but none that lasts only an hour', async () => {

@@ -9,7 +9,7 @@ it('CON-1 TRU-2 publishes proof of a volunteer’s broken commitment only if the
   let happen: (event: CampaignEvent) => void = () => {}
   const requester = {
     list: () => [{ id: 'c', admission: 'anyone' }, { id: 'private', admission: 'invited' }, { id: 'unset' }],
-    admission: { policy: () => ({ mode: 'approved' }) },
+    admission: { mode: 'any-invitation' },
     onEvent(listener: typeof happen) {
       happen = listener
       return () => {}

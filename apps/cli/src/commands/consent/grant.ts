@@ -1,9 +1,15 @@
 import type { ConsentTermsRequest, ConsentView, ControlClient } from '@askee/client'
-import { CONSENT_LIMIT_DEFINITIONS, mapLimits } from '@askee/consent/terms'
+import {
+  CONSENT_LIMIT_DEFINITIONS,
+  mapLimits,
+  OFFER_LIFETIME_MS,
+  OFFER_VALIDITY_MS,
+} from '@askee/consent/terms'
 import { AskeeError } from '@askee/core'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeTerminalText, printNote, printResult } from '../../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { readTextArgument } from '../files.ts'
@@ -36,7 +42,10 @@ export function createConsentGrantCommand(): Command {
   return addConsentTermOptions(createClientCommand('grant'))
     .description('show the terms and ask; if you agree, the project may use this computer within them')
     .option('--manifest <file>', 'the terms as the project signed them; other options narrow them')
-    .option('--requester <id>', 'without a manifest: the project that may send work')
+    .option(
+      '--requester <id>',
+      'without a manifest: the project that may send work, once it approves this computer',
+    )
     .option(
       '--purpose <text>',
       'the purpose, as the project stated it; with a manifest: each purpose that you agree to, repeatable',
@@ -67,14 +76,22 @@ export function createConsentOfferCommand(): Command {
     .requiredOption('--purpose <text>', 'the purpose of the work')
     .option('--name <text>', 'the name that volunteers see')
     .option('--domain <domain>', 'your domain')
-    .option('--valid-hours <hours>', 'how long the offer is valid', createDecimalParser(0.01, 8784), 168)
+    .option(
+      '--valid-hours <hours>',
+      'how long the offer is valid',
+      createDecimalParser(0.01, 8784),
+      OFFER_VALIDITY_MS / 3_600_000,
+    )
     .action(async (options: OfferOptions) => {
       const { name, domain, purpose } = options
       const { requester: _, ...terms } = ownTerms(options, '', [purpose])
       const validForMs = Math.round(options.validHours * 3_600_000)
       const manifest = await createClient(options).signManifest({ ...terms, name, domain, validForMs })
       for (const note of restrictiveTermsWarnings(terms)) printNote(note)
-      if (options.json !== true) printNote(describeProjectFragments())
+      const { verifyConsentManifest } = await import('@askee/consent')
+      const id = verifyConsentManifest(manifest).manifest.id.slice(0, 8)
+      const access = `Whoever has this file can join, and so read your programs and data. To end that: askee invite withdraw ${id}`
+      if (options.json !== true) printNote(`${describeProjectFragments()}\n${makeCommandsPasteable(access)}`)
       printResult(options, { manifest }, manifest)
     })
 }
@@ -88,6 +105,10 @@ async function grant(options: GrantOptions): Promise<void> {
   const consent = await review.grant(await askForAgreement(review, options.acceptTerms))
   await offerToStayAwake(client, options)
   printResult(options, consent, `granted until ${date(consent.expires)} (consent ${consent.id})`)
+  if (options.manifest === undefined)
+    printNote(
+      `Without an invitation, this computer gets work only if the project admits anyone, or runs: askee volunteers approve ${(await client.status()).node}`,
+    )
 }
 
 interface Review extends ConsentPrompt {
@@ -152,7 +173,7 @@ function ownTerms(options: ConsentTermOptions, requester: string, purposes: stri
     requester,
     purpose: escapeTerminalText(purposes.join('; ')),
     kinds: kinds ?? ['scientific-compute'],
-    lifetimeMs: Math.round((options.hours ?? 24) * 3_600_000),
+    lifetimeMs: options.hours === undefined ? OFFER_LIFETIME_MS : Math.round(options.hours * 3_600_000),
     ...mapLimits((name) => CONSENT_LIMIT_DEFINITIONS[name].usual),
     ...limitsFromOptions(options),
     maxRenewals: options.renewals ?? 3,

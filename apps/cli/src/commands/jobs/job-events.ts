@@ -16,13 +16,7 @@ import { ProgressLine } from '../../terminal/progress-line.ts'
 import { shortId } from './waiting.ts'
 
 /** The notices that suggest a command for the same agent. */
-const WITH_COMMANDS: readonly NoticeCode[] = [
-  'admission',
-  'agent-stopped',
-  'expiry',
-  'open-alarm',
-  'reported-volunteer',
-]
+const WITH_COMMANDS: readonly NoticeCode[] = ['agent-stopped', 'expiry', 'open-alarm', 'reported-volunteer']
 /** The notices that can arrive while the job's progress line is shown. */
 const DURING_PROGRESS: readonly NoticeCode[] = ['expiry', 'open-alarm', 'reported-volunteer']
 

@@ -35,7 +35,7 @@ import { collectOptionValues, createDecimalParser, createIntegerParser } from '.
 import { describeProjectFragments } from './fragments-note.ts'
 import { reachWarning } from './invite-reach.ts'
 import { createInviteSendCommand } from './invite-send.ts'
-import { readAdmissionMode, warnOfRefusedVolunteers } from './volunteers-admit.ts'
+import { readAdmissionMode } from './volunteers-admit.ts'
 
 interface CreateOptions extends ClientOptions, ConsentTermOptions, PageOptions {
   purpose: string
@@ -78,7 +78,7 @@ function createCommand(): Command {
     )
     .option(
       '--private',
-      'add a secret that admits its holders; a project without a setting then admits only them',
+      'add a secret that only your link contains, so that no page or domain admits anybody',
     )
     .option(
       '--max-machines <count>',
@@ -118,7 +118,6 @@ async function create(options: CreateOptions): Promise<void> {
   // Fail before asking for a name if no agent runs.
   const status = await client.status()
   const isPrivate = options.private || own || maxMachines !== undefined || label !== undefined
-  const wasOpen = isPrivate && (await readAdmissionMode(client)) === 'anyone'
   await preparePageFolder(options)
   const name = options.name ?? (await askForName(options))
   const invitation = await client.createInvitation({
@@ -148,7 +147,6 @@ async function create(options: CreateOptions): Promise<void> {
     ...(reach === undefined ? [] : [reach]),
   ]
   if (options.json === true) {
-    if (wasOpen) await warnOfRefusedVolunteers(client)
     for (const warning of [...warnings, ...reachAdvice]) printNote(warning)
     return printJson({ link: invitation.link, expires: invitation.expires, ...files, ...site, url: pageUrl })
   }
@@ -177,7 +175,6 @@ async function create(options: CreateOptions): Promise<void> {
     [...(isBrief ? [] : reachAdvice.map((line) => line.trim())), describeProjectFragments()].join('\n'),
   )
   printNote(renderQrText(code, supportsAnsi(process.stderr) ? 'colours' : 'plain'), 'verbatim')
-  if (wasOpen) await warnOfRefusedVolunteers(client)
   printNote(summary.join('\n'))
   printNote(
     `\nVolunteers scan the code above, or open this link, until ${formatUtcMinute(invitation.expires)}:`,
@@ -185,18 +182,25 @@ async function create(options: CreateOptions): Promise<void> {
   printToStdout(isShortened ? code : (pageUrl ?? invitation.link))
 }
 
-/** States who can read the project's data, and what this invitation allows. */
+/** States whom this invitation admits, and who else can read the project's data. */
 async function admissionNotes(client: ControlClient, invitation: OwnInvitationView): Promise<string[]> {
   const mode = await readAdmissionMode(client)
   const isPrivate = invitation.private !== undefined
-  const isEnough = mode === 'anyone' || (mode === 'invited' && isPrivate)
-  return [
-    isPrivate && mode === 'anyone'
-      ? 'warning: This project is open, so anyone can read its programs and data; to change that: askee volunteers admit invited'
-      : describeAdmission(mode),
-    ...(isPrivate ? ['This link is a secret: send it only to those who may read your data.'] : []),
-    ...(isEnough ? [] : ['This invitation alone admits no computer. See who has asked: askee volunteers']),
-  ].map((note) => makeCommandsPasteable(note))
+  const isEnough = mode === 'anyone' || mode === 'any-invitation' || (mode === 'invited' && isPrivate)
+  const hasPublic =
+    isPrivate && mode === 'any-invitation' && (await client.invitations()).some((one) => !one.private)
+  const notes = [
+    mode !== 'any-invitation' &&
+      `${mode === 'anyone' && isPrivate ? 'warning: ' : ''}${describeAdmission(mode)}`,
+    mode === 'any-invitation' &&
+      !isPrivate &&
+      'Whoever has this invitation can join, and so read your programs and data.',
+    isPrivate && 'This link is a secret: send it only to those who may read your data.',
+    hasPublic &&
+      'Your public invitations admit computers too. To accept only private ones: askee volunteers admit invited',
+    !isEnough && 'This invitation alone admits no computer. See who has asked: askee volunteers',
+  ]
+  return notes.flatMap((note) => (note ? makeCommandsPasteable(note) : []))
 }
 
 const REACH_HELP = 'To invite people elsewhere: askee help researchers/inviting'
@@ -243,17 +247,8 @@ function withdrawCommand(): Command {
       const { id } = await client.withdrawInvitation(prefix)
       printResult(options, { id }, `invitation ${id.slice(0, 8)} is withdrawn`)
       const mode = await readAdmissionMode(client)
-      if (mode === 'anyone')
-        printNote(
-          'Its link can still be accepted while this agent is unreachable, so remove it wherever you published it.',
-        )
-      else
-        printNote(
-          makeCommandsPasteable(
-            'Computers that joined with it stay. To stop one: askee volunteers remove VOLUNTEER',
-          ),
-        )
-      printNote(makeCommandsPasteable(describeAdmission(mode)))
+      const stay = 'Computers that joined with it stay. To stop one: askee volunteers remove VOLUNTEER'
+      printNote(makeCommandsPasteable(mode === 'anyone' ? describeAdmission(mode) : stay))
     })
 }
 

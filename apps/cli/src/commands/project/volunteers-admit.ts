@@ -68,6 +68,8 @@ const DECISIONS: Readonly<Record<string, Decision>> = {
 const LOOPHOLES: Readonly<Partial<Record<AdmissionModeView, string>>> = {
   anyone:
     'This project is open to anyone, so it can return under a new id. To prevent that: askee volunteers admit approved',
+  'any-invitation':
+    'With an invitation that is still valid, it can return under a new id, unless it is a site. To prevent that: askee invite withdraw ID',
   invited:
     'With a private invitation that is still valid, it can return under a new id, unless it is a site. To prevent that: askee invite withdraw ID',
 }
@@ -96,7 +98,7 @@ export async function describeUnadmitted(
 }
 
 /** Warns of the volunteers that a change of the mode has stopped. */
-export async function warnOfRefusedVolunteers(client: Pick<ControlClient, 'volunteers'>): Promise<void> {
+async function warnOfRefusedVolunteers(client: Pick<ControlClient, 'volunteers'>): Promise<void> {
   const text = await describeUnadmitted(client)
   if (text !== undefined) printNpxHint(text)
 }

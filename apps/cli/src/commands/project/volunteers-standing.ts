@@ -6,7 +6,7 @@ const DESCRIPTIONS: Readonly<Record<StandingStatusView, string>> = {
   admitted: 'it is admitted',
   probation: 'it is on probation: it gets work, and each of its next results is checked',
   waiting: 'it waits for your approval',
-  'invitation-needed': 'it has no private invitation',
+  'invitation-needed': 'it has no invitation that you accept',
   'invitation-ended': 'its invitation has ended',
   'invitation-full':
     'its invitation is full; askee volunteers forget frees the place of a computer that is gone',

@@ -3,7 +3,6 @@ import { networkInterfaces } from 'node:os'
 import { resolve } from 'node:path'
 import { hasPublicAddress, isDataDirectoryLocked } from '@askee/agent'
 import { findPageAssets } from '@askee/agent/invitation-page'
-import { describeAdmission } from '@askee/client'
 import { AskeeError, shellQuote, systemClock, systemTimers } from '@askee/core'
 import { MINUTE, SECOND } from '@askee/core/units'
 import { parseDomainName } from '@askee/discovery'
@@ -19,7 +18,6 @@ import { TAB_ASSETS } from '../agent/tab-assets.ts'
 import { createClient } from '../client.ts'
 import { assertValidInstallerSource, collectInstallers } from '../invitation-page/installers.ts'
 import { defaultDataDirectory } from '../options.ts'
-import { readAdmissionMode } from '../project/volunteers-admit.ts'
 import {
   assertCanInstallService,
   installService,
@@ -71,7 +69,7 @@ export async function runServe(command: Command): Promise<void> {
       const stop = await startWebsite(agent, options, (problem) => {
         certificateProblem = problem
       })
-      await printNextStep(options)
+      printNextStep(options)
       return stop
     },
   })
@@ -195,9 +193,8 @@ async function printChecks(options: ServeOptions): Promise<boolean> {
   return !hasFailed
 }
 
-async function printNextStep(options: ServeOptions): Promise<void> {
+function printNextStep(options: ServeOptions): void {
   const { domain, data } = options
-  printNote(describeAdmission(await readAdmissionMode(createClient(options))))
   const directory = resolve(data) === resolve(defaultDataDirectory()) ? '' : resolve(data)
   const host = shellQuote(`${process.env.USER ?? 'USER'}@${domain}${directory}`)
   printNote(

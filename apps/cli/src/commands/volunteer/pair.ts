@@ -6,7 +6,7 @@ import { escapeTerminalText, printJson, printNote, printToStdout } from '../../t
 import { confirm, isInteractive } from '../../terminal/prompt.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { describeProjectFragments } from '../project/fragments-note.ts'
-import { readAdmissionMode, warnOfRefusedVolunteers } from '../project/volunteers-admit.ts'
+import { readAdmissionMode } from '../project/volunteers-admit.ts'
 
 interface PairOptions extends ClientOptions {
   name?: string
@@ -33,7 +33,6 @@ async function pair(options: PairOptions): Promise<void> {
   if (options.json === true) return printJson(offer)
   if ((await readAdmissionMode(client)) === 'anyone')
     printNote(makeCommandsPasteable(`warning: ${describeAdmission('anyone')}`))
-  else await warnOfRefusedVolunteers(client)
   printNote(`${describeProjectFragments()}\n`)
   printOffer(offer)
   const name = await waitForComputer(client, offer)

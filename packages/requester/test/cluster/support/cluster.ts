@@ -192,7 +192,7 @@ export class Cluster {
         ...(meteredModules && { meteredModules }),
         ...(sleepInhibitor && { sleepInhibitor }),
       },
-      { journal, ...init },
+      { journal, admission: 'anyone', ...init },
     )
     requester.onEvent((event) => {
       if (event.type === 'agreed') this.#judge(event.node, (this.#streaks.get(event.node) ?? 0) + 1)

@@ -166,7 +166,7 @@ export async function runSharedCrowd(init: SharedCrowdInit): Promise<SharedCrowd
   const verifyToken = createTokenVerifier({ clock: time, revocations })
   const requester = createRequester(
     { ...ports, mesh, identity, verifyToken, revocations, blocks: origin },
-    { journal: ':memory:', silence: 60_000 },
+    { journal: ':memory:', admission: 'anyone', silence: 60_000 },
   )
   const parts = [requester, ...[...members.values()].map(({ worker }) => worker)]
   for (const part of parts) await part.start()
