@@ -4,6 +4,7 @@ import {
   type Clock,
   confirmedTime,
   errorText,
+  ListenerSet,
   type Logger,
   type Mesh,
   type NodeId,
@@ -172,6 +173,8 @@ export interface InvitationService extends Startable {
   addFile(invitation: Pick<OwnInvitation, 'id' | 'manifest' | 'until'>): void
   /** The invitations without a secret, including the files and those that have ended. */
   listPublic(): PublicInvitation[]
+  /** Emits each node that asks whether one of this node's invitations was withdrawn. */
+  readonly acceptances: Pick<ListenerSet<[NodeId]>, 'add'>
   /** This node's unexpired invitations, newest first. */
   own(which?: LinkOptions): readonly OwnInvitation[]
   /** Those that were not withdrawn, including expired ones. Unlike `own`, this needs no network address. */
@@ -237,6 +240,9 @@ export function createInvitationService(components: InvitationServiceComponents)
   const met = new WeakSet<InvitationsState['awaited'][number]>()
   /** The invitations that nodes have asked about, as `NODE/ID`. */
   const accepted = new BoundedMap<string, true>(MAX_ACCEPTANCES)
+  const acceptances = new ListenerSet<[NodeId]>((error) =>
+    logger.warn({ error: errorText(error) }, 'a new volunteer could not be stored'),
+  )
   const directRoute = components.isDeclaredReachable === true ? 'declared' : 'direct'
 
   const withLinks = (
@@ -366,8 +372,10 @@ export function createInvitationService(components: InvitationServiceComponents)
         // A fleet's machine may ask about all invitations of its policy at once.
         mesh.handle(WITHDRAWN_PROTOCOL, WITHDRAWN_PROTOCOL_LIMITS, async ({ from, body }) => {
           const found = state.own.find(({ manifest }) => hasDigest(utf8(manifest), body))
-          if (found !== undefined) accepted.set(`${from}/${found.id}`, true)
-          return Uint8Array.of(found?.isWithdrawn ? 1 : 0)
+          if (found === undefined) return Uint8Array.of(0)
+          accepted.set(`${from}/${found.id}`, true)
+          acceptances.emit(from)
+          return Uint8Array.of(found.isWithdrawn ? 1 : 0)
         }),
         timers.every(REDIAL_PERIOD_MS, () => void meet()),
       )
@@ -385,6 +393,7 @@ export function createInvitationService(components: InvitationServiceComponents)
       return shown
     },
     addFile: (invitation) => store({ ...invitation, created: clock.now(), isFile: true }),
+    acceptances,
     listPublic: () =>
       state.own
         .filter(({ secret }) => secret === undefined)

@@ -260,7 +260,7 @@ export class AdmissionRegistry implements Admission {
     if (decision !== 'blocked' && successor === undefined) {
       if (certificate !== null) this.#certify(node, certificate)
       const refusals = invitations.map((invitation) => this.#redeem(node, invitation))
-      const publicRefusal = isOfSite ? undefined : this.#redeemPublic(node, invitations)
+      const publicRefusal = isOfSite ? undefined : this.redeemPublic(node, invitations)
       this.#applicants.set(node, { ...applicant, refusal: refusals.findLast(Boolean) ?? publicRefusal })
       const record = store.members.get(node)
       if (record !== undefined && !isOnlyPublicMember(record) && record.name !== applicant.name)
@@ -447,14 +447,14 @@ export class AdmissionRegistry implements Admission {
     return undefined
   }
 
-  /** Lets the node join with a public invitation, while a mode accepts those. Such an invitation undoes no removal. */
-  #redeemPublic(node: NodeId, presented: Application['invitations']): Applicant['refusal'] {
+  redeemPublic(node: NodeId, presented: Application['invitations'] = []): Applicant['refusal'] {
     if (![this.mode, ...this.#modes()].some((mode) => mode === 'any-invitation' || mode === 'anyone'))
       return undefined
     const store = this.#opened()
     const stored = this.#recordOf(node)
     const record = isOnlyForgotten(stored) ? asApplicant(stored) : stored
-    if (record.isPublicMember || record.site || imposedStatus(record) === 'removed') return undefined
+    const isBarred = (imposedStatus(record) ?? 'admitted') !== 'admitted'
+    if (record.isPublicMember || record.site || isBarred) return undefined
     const state = this.#components.checkPublicInvitation?.(node, presented)
     if (state !== 'valid') return state && 'invitation-ended'
     if (store.members.size >= MAX_MEMBERS) store.evictPublicMembers(this.#components.listVolunteers?.() ?? [])

@@ -89,6 +89,8 @@ export interface Admission {
   invitations(
     includesExpired?: boolean,
   ): (Omit<PrivateInvitation, 'secret'> & { readonly machines: number })[]
+  /** Lets the node join if it has a valid public invitation, and a mode accepts those. That undoes no removal. */
+  redeemPublic(node: NodeId): unknown
   change(node: NodeId, change: MemberChange): void
   /**
    * Gives the standing that `former` has or had to `node`, and lifts its block. No earlier recovery code moves it again.

@@ -11,12 +11,16 @@ import { openSignedCodes } from './signed-codes.ts'
 /** Creating and reading invitations, and the inbox. */
 export const invitationsFeature = defineFeature({
   needs: [computeFeature],
-  create: (context, { mesh, consents, invitations, trust }) => ({
-    inbox: openInbox(context, mesh, consents, invitations),
-    recoveryTerms: openRecoveryTerms({ ...context, invitations, trust }),
-    signedCodes: openSignedCodes(context),
-    domains: createDomainDiscovery(context),
-  }),
+  create(context, { mesh, consents, invitations, trust, requester }) {
+    // A volunteer joins when it agrees, so that a withdrawal just after that does not keep it out.
+    invitations.acceptances.add((node) => void requester.admission.redeemPublic(node))
+    return {
+      inbox: openInbox(context, mesh, consents, invitations),
+      recoveryTerms: openRecoveryTerms({ ...context, invitations, trust }),
+      signedCodes: openSignedCodes(context),
+      domains: createDomainDiscovery(context),
+    }
+  },
   // Bootstrap peers are dialed only once the worker listens for their announcements.
   services: ({ requester, invitations, inbox }) => [
     { start: async () => withdrawUnlistedInvitations(requester.admission, invitations), async stop() {} },
