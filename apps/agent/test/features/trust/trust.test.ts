@@ -131,6 +131,8 @@ describe("a requester's trust in its volunteers", () => {
     const early = await submit(requester, 1)
     await isReached
     await requester.requester.cancel(early, 'it was heard')
+    // Only a job that is open to anyone publishes such a proof.
+    await requester.client.setAdmission({ mode: 'anyone' })
     const perjurer = await mesh.hostVolunteer('perjurer', requester, perjury('perjurer'))
     const honest: Agent[] = []
     for (const name of ['carl', 'dora'])
