@@ -272,12 +272,12 @@ describe('a volunteer of three projects', () => {
     expect((await a.client.volunteers({ state: 'waiting' })).volunteers).toMatchObject([
       { node: fresh.node, disputed: true },
     ])
-    await a.client.changeVolunteer(fresh.node, { decision: 'approved' })
     expect([await listSaved(), await listSaved(replaced.code)]).toEqual([undefined, ['a']])
 
     expect((await fresh.client.checkRecovery({ code })).missing).toBe('withdrawn')
     await expect(fresh.client.restoreComputer({ code })).rejects.toThrow('the code was replaced')
 
+    await a.client.changeVolunteer(fresh.node, { decision: 'approved' })
     const heir = await computers.start('heir')
     await heir.client.restoreComputer({ code: replaced.code })
     computers.skip(2000)

@@ -202,6 +202,10 @@ export class AdmissionRegistry implements Admission {
     return this.#mover.isTransferred(node)
   }
 
+  isDisputed(node: NodeId): boolean {
+    return this.#store?.members.get(node)?.isDisputed === true && this.statusOf(node) === 'waiting'
+  }
+
   siteOf(node: NodeId): NodeId | undefined {
     return this.#store?.members.get(node)?.site
   }

@@ -117,6 +117,8 @@ export interface Admission {
     next: PersonalityClaim,
     previous?: PersonalityClaim,
   ): ReplacementOutcome
+  /** Whether the node waits for the researcher, because it replaced a recovery code that several nodes have used. */
+  isDisputed(node: NodeId): boolean
   setMoveHandler(handler: MoveHandler): void
   /** Calls the listener before the record of a site's departed node is deleted. The returned function unsubscribes. */
   onSiteNodeDeleted(listener: (node: NodeId, site: NodeId) => void): () => void

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { personalityRoutes, recoveryCodeRoutes } from '@askee/client'
+import type { NodeId } from '@askee/core'
 import { type Rules, UNATTENDED_RULES } from '@askee/idle/governor/rules'
 import { openRecoveryCodeService } from '@askee/personality/lasting'
 import { defineFeature } from '../../runtime/feature.ts'
@@ -21,6 +22,9 @@ export const recoveryCodeFeature = defineFeature({
         ? null
         : rules
     }
+    // A volunteer whose standing is disputed has just made a new code, which needs a backup meanwhile.
+    const isAdmitted = (node: NodeId, mode?: 'invited'): boolean =>
+      requester.admission.statusOf(node, mode) === 'admitted' || requester.admission.isDisputed(node)
     const areRulesLost = (): boolean => context.secrets.damage.stopsWork()
     const recoveryCodes = openRecoveryCodeService({
       ...context,
@@ -35,11 +39,8 @@ export const recoveryCodeFeature = defineFeature({
         origin: () => (areRulesLost() ? 'lost' : rulesService.view().origin),
       },
       onReplaced: (former, next, previous) => requester.admission.replacePersonality(former, next, previous),
-      isProjectOf: (node) =>
-        recoveryTerms.areOffered() &&
-        (node === undefined || requester.admission.statusOf(node) === 'admitted'),
-      isKnownVolunteer: (node) =>
-        requester.admission.statusOf(node, 'invited') === 'admitted' || trust.countFinished(node) > 0,
+      isProjectOf: (node) => recoveryTerms.areOffered() && (node === undefined || isAdmitted(node)),
+      isKnownVolunteer: (node) => isAdmitted(node, 'invited') || trust.countFinished(node) > 0,
     })
     return { recoveryCodes }
   },
