@@ -8,6 +8,7 @@ import { isCxxSource, type SourceFile } from './command-line.ts'
 import { assertNoHostSizes } from './host-configuration.ts'
 import { resolveCompilerFlags } from './libraries.ts'
 import type { ToolchainOutput } from './output.ts'
+import { hideFolders, listSourceFolders } from './private-folders.ts'
 import { ensureLibrary, libraryPrefix } from './recipe.ts'
 import { RECIPES } from './recipes.ts'
 import type { ZigInstallation } from './zig.ts'
@@ -78,6 +79,7 @@ export async function runClang(
   const args = [
     ...['clang', ...(await resolveCompilerFlags(zig, isCxx)), ...DEFAULT_FLAGS, ...(isCxx ? CXX_FLAGS : [])],
     ...RECIPES.flatMap((recipe) => ['-idirafter', join(libraryPrefix(recipe), 'include')]),
+    ...hideFolders(listSourceFolders(source?.path ?? '.', options)),
     ...options,
     ...(source === undefined ? [] : ['-x', language, source.path]),
   ]

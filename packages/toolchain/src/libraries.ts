@@ -4,12 +4,13 @@ import { globSync, readFileSync } from 'node:fs'
 import { copyFile, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { ensureCachedFolder } from './cache.ts'
+import { ensureCachedFolder, toolchainCachePath } from './cache.ts'
 import { libcIncludeFolders, writeHeaders } from './headers.ts'
 import { MATH_WRAPPERS } from './libc-math.ts'
 import { ADDED_SOURCES, writeLibcSources } from './libc-sources.ts'
 import { reportProgress, type ToolchainOutput } from './output.ts'
 import { readPatches } from './patches.ts'
+import { hideFolders } from './private-folders.ts'
 import { buildLibrary, runSetupCommand, ZIG_WHEEL, type ZigInstallation } from './zig.ts'
 
 /** The sources of the functions that wasi-libc lacks. */
@@ -48,6 +49,7 @@ export async function resolveCompilerFlags(zig: ZigInstallation, isCxx: boolean)
   return [
     ...TARGET_FLAGS,
     ...(isCxx ? ['-fwasm-exceptions', ...LIBCXX_CONFIGURATION] : []),
+    ...hideFolders([toolchainCachePath(), zig.lib, RUNTIME]),
     ...[...cxx, ...c].flatMap((folder) => ['-isystem', folder]),
   ]
 }

@@ -11,6 +11,7 @@ import { type PinnedSource, unpackSource } from '../download.ts'
 import { filesIn, REVISION, RUNTIME, resolveCompilerFlags } from '../libraries.ts'
 import { reportProgress, type ToolchainOutput } from '../output.ts'
 import { applyPatches, readPatches } from '../patches.ts'
+import { hideFortranFolders } from '../private-folders.ts'
 import { runSetupCommand, type ZigInstallation } from '../zig.ts'
 import { assertRewritesMatch, retargetIr } from './ir.ts'
 import { FLANG_REMEDY, findFlang } from './tools.ts'
@@ -32,7 +33,7 @@ const FLANG_SOURCE: PinnedSource = {
 }
 
 /** Increase it after changing the generated code in ir.ts, or a flag in this folder, so that cached objects are replaced. */
-const CODE_REVISION = 3
+const CODE_REVISION = 4
 
 /** The 32-bit target of flang that aligns 64-bit values as WebAssembly does. */
 const TARGET = ['-fc1', '-triple', 'i686-w64-windows-gnu']
@@ -132,7 +133,7 @@ export async function compileFortranFile(
       'cli/toolchain',
       `cannot compile ${source}: a task has no REAL(10) or COMPLEX(10). Use kind 8 or 16`,
     )
-  const ir = retargetIr(generated)
+  const ir = retargetIr(hideFortranFolders(generated, source))
   const options = [level, '-mllvm', '-unroll-threshold=600', '-w', '-c', '-x', 'ir', '-', '-o', object]
   await runTool(zig.command, ['clang', ...(await resolveCompilerFlags(zig, false)), ...options], ir, report)
 }
