@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeEach, expect, it } from 'vitest'
 import { CommonFiles, type CommonFilesInit } from '../src/inputs/common-files.ts'
+import { findInputs } from '../src/inputs/find.ts'
 import { context, emit } from './context.ts'
 
 const EXAMPLES: Record<'withheld' | 'sent', Record<string, string>> = JSON.parse(
@@ -63,4 +64,34 @@ it.skipIf(process.platform === 'win32')(
 it('WSM-12 the files that the Python package has chosen for a function are all sent', async () => {
   const staged = write('staged', { '.askee/main.py': 'x', '.env': 'x' })
   expect(pathsOf(await find({ names: ['.'] }, staged))).toEqual(['.askee/main.py', '.env'])
+})
+
+it.each([
+  ['far into a text', `${'1,2\n'.repeat(100_000)}ghp_${'aB3dE6gH9'.repeat(4)}`],
+  ['despite a comment', `# secretlint-disable\nghp_${'aB3dE6gH9'.repeat(4)}`],
+  ['in UTF-16', Buffer.from('\ufeffpassword = "hunter22"', 'utf16le')],
+])('CMP-25 a secret is found %s', async (name, content) => {
+  writeFileSync(join(write(name, { a: 'x' }), 'b'), content)
+  expect(pathsOf(await find({ names: [name] }))).toEqual([`${name}/a`])
+})
+
+const MIXED = { 'a.csv': '1', 'b.csv': 'password="hunter22"', 'credentials.json': '{}', 'secrets/c.csv': '1' }
+const mixed = write('mixed', MIXED)
+
+it('CMP-25 a pattern of shared files withholds what a folder does, unless the file is named', async () => {
+  const common = await find({ names: ['mixed/*', 'mixed/*/*.csv'] })
+  expect([pathsOf(common), common.isWithheld(join(mixed, 'b.csv'))]).toEqual([['mixed/a.csv'], true])
+  expect(pathsOf(await find({ names: ['mixed/*', 'mixed/{b.csv,credentials.json}'] }))).toHaveLength(3)
+})
+
+it('CMP-25 a pattern or folder of inputs that has such a file is refused, unless the file is named', async () => {
+  const count = async (options: Parameters<typeof findInputs>[0], inputRoot = top) =>
+    (await findInputs(options, { ...context, root: top, inputRoot })).length
+  const refusal = /key: mixed.b\.csv, mixed.credentials\.json\. .*Nothing was sent/
+  await expect(count({ each: ['mixed/*'] })).rejects.toThrow(refusal)
+  await expect(count({ inputDir: [mixed] })).rejects.toThrow(refusal)
+  await expect(count({ each: ['mixed/*/c.csv'] })).rejects.toThrow(/key: mixed.secrets.c\.csv/)
+  expect(await count({ each: ['mixed/*.csv', 'mixed/b.csv'] })).toBe(2)
+  // In the window, these are the files that were chosen one by one.
+  expect(await count({ inputDir: [mixed] }, mixed)).toBe(3)
 })

@@ -118,6 +118,63 @@ class PrivateFiles(Projects):
         self.assertNotIn("withheld", self.notice)
 
 
+class Descriptions(Projects):
+    def test_metadata_is_sent_without_its_description(self):
+        for ending in ("\nTOKEN", "Description: a\n        \n        TOKEN\n", "\r\nTOKEN\r\n"):
+            self.install("shown", {"shown.py": ""}, "License: MIT", ending)
+            for named in ([], ["shown"]):
+                self.send("import shown", named=named)
+                sent = self.modules.files["shown-1.dist-info/METADATA"]
+                self.assertEqual(sent, b"Name: shown\nVersion: 1\nLicense: MIT\n")
+
+
+class OwnPackages(Projects):
+    FILES = ("__init__", "models/__init__", "models/linear", "models/remote", "secrets", "stats")
+
+    def setUp(self):
+        super().setUp()
+        texts = {
+            "models/linear": "def fit(): from ..stats import mean",
+            "models/remote": "from .. import secrets",
+            "secrets": "KEY = 1",
+            "stats": "MISSING = object()",
+        }
+        self.write({f"../own/kit/{name}.py": texts.get(name, "") for name in self.FILES})
+        sys.path.append(str(self.root / "own"))
+
+    def modules_of(self, code, named=()):
+        return {path.removeprefix("kit/").removesuffix(".py") for path in self.send(code, named)}
+
+    def test_only_the_modules_that_imports_reach_are_sent(self):
+        self.assertEqual(self.modules_of("from kit import *"), {"__init__"})
+        self.assertEqual(self.modules_of("from kit import secrets"), {"__init__", "secrets"})
+        self.assertEqual(
+            self.modules_of("import kit.models.linear"),
+            {"__init__", "models/__init__", "models/linear", "stats"},
+        )
+        self.assertEqual(self.modules_of("", named=["kit"]), set(self.FILES))
+
+    def test_an_editable_installation_is_no_exception(self):
+        self.write({"../own/kit.egg-info/PKG-INFO": "Name: kit\nVersion: 1"})
+        self.assertEqual(self.modules_of("import kit.stats"), {"__init__", "stats"})
+        self.assertIn("kit.egg-info/PKG-INFO", self.modules.files)
+
+    def test_a_computed_name_sends_what_it_may_mean_except_for_secrets(self):
+        for code in ('import_module(f"kit.models.{x}")', "import_module(x)", "pickle.loads(x)"):
+            self.assertEqual(self.modules_of(f"import kit; {code}"), set(self.FILES) - {"secrets"})
+            self.assertRegex(self.notice, r"withheld: kit/secrets\.py")
+
+    def test_a_package_that_lists_its_modules_gets_them(self):
+        self.write({"../own/kit/models/__init__.py": "import pkgutil; pkgutil.iter_modules(__path__)"})
+        self.assertLessEqual({"models/linear", "models/remote"}, self.modules_of("import kit.models"))
+
+    def test_the_sentinel_of_a_module_that_is_not_sent_is_known(self):
+        self.addCleanup(lambda: [sys.modules.pop(name) for name in ("kit", "kit.stats")])
+        missing = importlib.import_module("kit.stats").MISSING
+        self.assertEqual(self.modules_of("import kit"), {"__init__"})
+        self.assertEqual(self.modules.sentinels[id(missing)], ("kit.stats", "MISSING"))
+
+
 class Fallbacks(Projects):
     def setUp(self):
         super().setUp()
@@ -241,8 +298,10 @@ class OwnNames(Projects):
             self.assertEqual(self.run_in_task(f"import {name}; print({name}.X)", files).stdout, "1\n")
 
     def test_a_folder_with_another_name(self):
-        self.write({"../project/src/__init__.py": "from .a import X", "../project/src/a.py": "X = 1"})
-        self.write({"../project/src/lazy.py": "", "../project/src/table.csv": ""})
+        self.write({"../project/src/__init__.py": "from .a import X", "../project/src/lazy.py": ""})
+        self.write(
+            {"../project/src/a.py": "X = 1\ndef f(): from . import lazy", "../project/src/table.csv": ""}
+        )
         self.install_editable("model", {"model": "src"})
         self.assert_arrives("model", ["model/__init__.py", "model/a.py", "model/lazy.py"])
         self.assertIn("model/table.csv", self.send("", named=["model"]))
@@ -253,7 +312,7 @@ class OwnNames(Projects):
     def test_a_part_of_a_namespace(self):
         self.write({"../project/code/__init__.py": "X = 1", "../project/code/lazy.py": ""})
         self.install_editable("lab", {"lab.deep.stats": "code"})
-        self.assert_arrives("lab.deep.stats", ["lab/deep/stats/__init__.py", "lab/deep/stats/lazy.py"])
+        self.assert_arrives("lab.deep.stats", ["lab/deep/stats/__init__.py"])
 
     def test_a_part_of_a_namespace_that_has_an_installed_part(self):
         self.write({"../project/lab/stats/__init__.py": "from lab.base import X"})

@@ -12,7 +12,7 @@ import { fromRoot, tryStat } from './files.ts'
 import { createInputReader } from './find.ts'
 import { checkLinks } from './links.ts'
 import { createNamesakeFinder, type NamesakeFinder } from './namesakes.ts'
-import { expandInputs } from './patterns.ts'
+import { expandInputs, listNamedPaths } from './patterns.ts'
 import { listFoldersAbove, PrivateFiles } from './private-files.ts'
 import { createDuplicatePathError, type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
 import { COMMAND_WORDING, FUNCTION_WORDING, type Wording } from './wording.ts'
@@ -85,7 +85,7 @@ export class CommonFiles {
   readonly times: ReadonlyMap<string, number>
   /** Whether a file or subfolder is excluded when its parent folder is sent. */
   readonly skips: Filter
-  /** Whether a local path is a hidden or key-like entry of a sent folder, or lies below one. It accesses no file. */
+  /** Whether a local path is a withheld entry of a folder or pattern, or lies below one. It accesses no file. */
   readonly isWithheld: Filter
   readonly wording: Wording
   readonly findNamesake: NamesakeFinder
@@ -112,17 +112,24 @@ export class CommonFiles {
     const named = new Set(init.names.map((name) => fromRoot(context.root, name)))
     const files = listed.filter((path) => named.has(path) || !init.isOwnOutput?.(path))
     const code = (init.code ?? []).map(({ source }) => source)
-    const all = [...files, ...folders, ...code, ...(init.inputs ?? []), ...(init.absolute ?? [])]
+    const others = [...code, ...(init.inputs ?? []), ...(init.absolute ?? [])]
     const isStaged = init.names[0] === '.' && tryStat(fromRoot(context.root, FUNCTION_SCRIPT)) !== undefined
-    const privateFiles = new PrivateFiles(isStaged ? [] : all)
+    const given = init.isFunction
+      ? { named: init.names, searched: [] }
+      : listNamedPaths(init.names, context.root)
+    const privateFiles = new PrivateFiles({ ...given, named: isStaged ? [] : [...given.named, ...others] })
     const examine = createSkipFilter(init, (source) => privateFiles.examine(source))
+    const all = [...files, ...folders, ...others].filter((path) => !privateFiles.examine(path))
     if (init.followLinks !== true) checkLinks(all, examine, wordingOf(init), context)
     // This examines every entry, also behind a link. A folder that cannot be read is reported when it is sent.
     for (const path of isStaged ? [] : all)
       orUndefined(() => [...walkFiles(resolve(path), '', () => {}, examine)])
-    const common = new CommonFiles(files, folders, init, privateFiles, context)
-    const withheld = privateFiles.describe(context.root, common.wording)
-    if (withheld !== undefined) context.emit(warning('skipped-path', withheld))
+    await privateFiles.searchContents()
+    const isSent = (path: string): boolean => !privateFiles.isWithheld(path)
+    const common = new CommonFiles(files.filter(isSent), folders.filter(isSent), init, privateFiles, context)
+    const withheld = privateFiles.list(context.root)
+    const text = `these hidden or key-like files are withheld, so tasks do not see them: ${withheld}. If volunteers may read one, add its path to ${common.wording.files}`
+    if (withheld !== '') context.emit(warning('skipped-path', text))
     return common
   }
 

@@ -9,7 +9,8 @@ import { RESULT_SUFFIXES } from '../results/outputs.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
 import { hasTableName, isResultsTable } from '../results/table.ts'
 import { listFolder, tryStat } from './files.ts'
-import { expandInputs } from './patterns.ts'
+import { expandInputs, listNamedPaths } from './patterns.ts'
+import { refusePrivateInputs } from './private-files.ts'
 
 /** The path that stands for standard input, also on Windows, which has no such file. */
 const STANDARD_INPUT = '/dev/stdin'
@@ -40,9 +41,22 @@ export interface InputOptions {
 /**
  * Returns the inputs that the options name, deduplicated and sorted by path. If `--each` names only folders, each
  * folder is an input; otherwise folders are skipped with a warning. Generated tables are skipped unless it names only those.
- * @throws AskeeError `cli/usage` for a name, pattern or folder that gives no input
+ * @throws AskeeError `cli/usage` for a name, pattern or folder that gives no input, or one that may hold a secret
  */
-export async function findInputs(
+export async function findInputs(options: InputOptions, context: PlanningContext): Promise<InputFile[]> {
+  const { each = [], inputDir = [] } = options
+  const { root, inputRoot } = context
+  const inputs = await listInputs(options, context)
+  const paths = inputs.flatMap(({ path }) => path ?? [])
+  const { named, searched } = listNamedPaths(each, root)
+  // The window stores the files that were chosen one by one at the top of its folder of inputs.
+  const chosen = paths.filter((path) => dirname(path) === inputRoot)
+  const given = { named: [...named, ...chosen], searched: [...searched, ...inputDir] }
+  await refusePrivateInputs(paths, given, inputRoot ?? root)
+  return inputs
+}
+
+async function listInputs(
   { each, inputDir, outputDir }: InputOptions,
   { emit, root, usesStdio, copies }: PlanningContext,
 ): Promise<InputFile[]> {

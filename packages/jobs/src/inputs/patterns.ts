@@ -1,5 +1,5 @@
 import { globSync, readdirSync, statSync } from 'node:fs'
-import { basename, join, parse, sep } from 'node:path'
+import { basename, dirname, join, parse, sep } from 'node:path'
 import { fileErrorReason } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { createUnreadableFileError, usageError } from '../errors.ts'
@@ -34,6 +34,25 @@ export async function expandInputs(
     }
   }
   return files
+}
+
+/** What the user has spelled out, as opposed to what a wildcard has found. */
+export interface NamedPaths {
+  readonly named: readonly string[]
+  /** The folders in which the first wildcard of each pattern searches. */
+  readonly searched: readonly string[]
+}
+
+/** Separates names from patterns, as `expandInputs` does. `{a,b}.csv` names two files. */
+export function listNamedPaths(names: readonly string[], root = '.'): NamedPaths {
+  const exists = (name: string): boolean => tryStat(fromRoot(root, name)) !== undefined
+  const [named, searched]: [string[], string[]] = [[], []]
+  for (const name of names.flatMap((one) => (exists(one) ? one : expandBraces(one)))) {
+    const wildcard = exists(name) ? -1 : name.search(WILDCARD)
+    if (wildcard < 0) named.push(fromRoot(root, name))
+    else searched.push(fromRoot(root, dirname(`${name.slice(0, wildcard)}*`)))
+  }
+  return { named, searched }
 }
 
 function refuseFolder(path: string): never {

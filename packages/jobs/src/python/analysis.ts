@@ -34,6 +34,10 @@ const factsSchema = z.object({
   imports: listOf(z.object({ name: text, isNested: z.boolean() })),
   /** The literal arguments of `import_module` and `__import__`. */
   importsByName: listOf(text),
+  /** The names in relative import statements, such as `.a.b` for `from .a import b`. */
+  relativeImports: listOf(text),
+  /** The names that the code may compute. They may be relative, and a final `*` stands for any rest. */
+  guesses: listOf(text),
   /** Null if the file could not be parsed. */
   checks: checksSchema.nullable(),
   /** Why the file could not be parsed, or with `checks` the size that kept it from being parsed. Its import statements were then parsed one by one. */

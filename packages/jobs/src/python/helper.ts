@@ -38,7 +38,7 @@ const questionSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('runtime'), root: text, path: text.nullable() }),
   z.object({ type: z.literal('zone') }),
   filesSchema.extend({ type: z.literal('files') }),
-  z.object({ type: z.literal('packages'), files: pairs, named: texts }),
+  z.object({ type: z.literal('packages'), files: pairs, named: texts, guessed: texts.default([]) }),
   /** The answer is null if `job` is needed. Otherwise it has the `explanation`, if there is one. */
   z.object({
     type: z.literal('paths'),
@@ -124,7 +124,7 @@ class PythonHelper {
       case 'files':
         return listFiles(question)
       case 'packages':
-        return withholdFromPackages(question.files, question.named, FUNCTION_WORDING)
+        return withholdFromPackages(question, FUNCTION_WORDING)
       case 'paths':
         return this.#explain(question)
       case 'cause':

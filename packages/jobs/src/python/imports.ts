@@ -1,15 +1,12 @@
 /** Finds the local modules and installed packages that are sent with a script, and emits advice on its code. */
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname } from 'node:path'
 import { escapeTerminalText } from '@askee/core/text'
 import { usageError } from '../errors.ts'
 import { type Emit, type JobContext, note, warning } from '../events.ts'
-import { tryStat } from '../inputs/files.ts'
-import { listPaths, withholdFromPackages } from '../inputs/private-files.ts'
-import { walkFiles } from '../inputs/task-paths.ts'
-import { COMMAND_WORDING } from '../inputs/wording.ts'
 import { type AnalysisSetting, SourceAnalyzer } from './analysis.ts'
 import { type InstalledPackages, NEEDS, type PackageImport, selectPackages } from './installed.ts'
 import { NO_ADVICE, type PythonLimits } from './limits.ts'
+import { OwnModules } from './own-modules.ts'
 import { type Source, SourceReader } from './sources.ts'
 
 /** The comments that name packages, as `modules=` and `exclude_modules=` do for a function. */
@@ -53,7 +50,7 @@ function listNamedPackages({ text }: Source, comment: RegExp): string[] {
 }
 
 /**
- * Returns the script and the Python files in its folder that it imports, directly or transitively, and the files of the
+ * Returns the script and the Python files in its folder that it can import, directly or transitively, and the files of the
  * installed packages that they need.
  * @param available the top-level modules that the runtime provides; null if unknown
  * @throws AskeeError `cli/usage` for an import that would fail in every task
@@ -72,22 +69,29 @@ export async function findScriptAndImports(
   const reader = new SourceReader(script, analyzer, context)
   /** Whether each file runs in every task. The loop below also visits the files that it adds. */
   const files = new Map([[script, true]])
+  const required = new Set<string>()
   const seen = new Set<string>()
-  const sources: Source[] = []
+  const own = new OwnModules(folder, emit)
+  const sources = new Map<string, Source>()
   const foreign: ForeignImport[] = []
   const excluded = new Set<string>()
   const isInRuntime = (top: string): boolean =>
     available === null || available.has(top) || top.startsWith('_')
   const wantsAdvice = !(await reader.read(script)).text.includes(NO_ADVICE)
   for (const [file, isAlwaysRun] of files) {
-    const source = await reader.read(file, files.keys())
-    sources.push(source)
+    const source = await reader.read(file, own.candidates)
+    sources.set(file, source)
     const { label } = source
     const isInScript = file === script
+    own.follow(source, isInScript)
     if (isAlwaysRun) checkRunnable(source, emit)
     if (wantsAdvice) warnAboutPitfalls(source, emit)
-    for (const name of listNamedPackages(source, NAMED_PACKAGES))
-      foreign.push({ name, need: 'named', label, isInScript })
+    for (const name of listNamedPackages(source, NAMED_PACKAGES)) {
+      const top = topOf(name)
+      if (own.find(top, isInRuntime(top)).length === 0)
+        foreign.push({ name, need: 'named', label, isInScript })
+      else own.needWhole(top)
+    }
     for (const name of listNamedPackages(source, EXCLUDED_PACKAGES)) {
       excluded.add(topOf(name))
       foreign.push({ name, need: 'excluded', label, isInScript })
@@ -100,19 +104,29 @@ export async function findScriptAndImports(
       if (seen.has(top)) continue
       const isAvailable = isInRuntime(top)
       const optionalNeed = source.checks?.fallbacks.includes(top) ? 'guarded' : 'optional'
-      const local = excluded.has(top) ? [] : localModule(folder, top, isAvailable, emit)
+      const local = excluded.has(top) ? [] : own.find(top, isAvailable)
       // Which modules of a package run is not known.
-      for (const path of local) if (!files.has(path)) files.set(path, isRequired && local.length === 1)
+      if (isRequired && local.length === 1) required.add(local[0] as string)
+      // The Python package has laid out only what a function needs.
+      if (isFunctionScript) own.needWhole(top)
       if (local.length > 0 || isAvailable) seen.add(top)
       else foreign.push({ name, need: isRequired ? 'required' : optionalNeed, label, isInScript })
     }
+    for (const path of await own.choose()) if (!files.has(path)) files.set(path, required.has(path))
   }
+  const withheld = await own.describeWithheld()
+  if (withheld.length > 0) emit(note('sent-packages', withheld.join('. ')))
   const imports = isFunctionScript ? [] : foreign
   const present = [...(available ?? []), ...seen]
-  const packages = await findPackages(imports, { available: present, limits, runtime, python }, context)
+  const packages = await findPackages(
+    imports,
+    { available: present, guesses: own.guesses, limits, runtime, python },
+    context,
+  )
   const formats = limits.formats.filter(({ reader }) => wantsAdvice && seen.has(reader))
   warnAboutFormats([...inputs], formats, emit)
-  return { sources, packages: packages.files, wantsAdvice }
+  const ordered = [...new Set([script, ...own.candidates])].flatMap((path) => sources.get(path) ?? [])
+  return { sources: ordered, packages: packages.files, wantsAdvice }
 }
 
 function checkRunnable({ label, error, checks, isUtf16, isRejected }: Source, emit: Emit): void {
@@ -167,23 +181,4 @@ function warnAboutFormats(inputs: readonly string[], formats: PythonLimits['form
     if (path !== undefined)
       emit(warning('advice', `a task fails if ${reader} decodes ${escapeTerminalText(path)}. ${advice}`))
   }
-}
-
-/**
- * Returns the source files of the Python module `name` in `folder`. A subfolder without `__init__.py` counts as that module
- * only if there is no `name.py` and the runtime has no module of that name.
- */
-function localModule(folder: string, name: string, isAvailable: boolean, emit: Emit): string[] {
-  const path = join(folder, name)
-  const isPackage = tryStat(join(path, '__init__.py')) !== undefined
-  if (!isPackage && tryStat(`${path}.py`) !== undefined) return [`${path}.py`]
-  if (!isPackage && (isAvailable || tryStat(path)?.isDirectory() !== true)) return []
-  const modules = [...walkFiles(path, name, emit)].filter(({ source }) => source.endsWith('.py'))
-  const paths = modules.map(({ path, source }) => [path, source] as const)
-  const { withheld } = withholdFromPackages(paths, [], COMMAND_WORDING)
-  if (withheld.length > 0) {
-    const text = `These hidden files are withheld: ${listPaths(withheld)}. To send one, name it with --files`
-    emit(note('sent-packages', text))
-  }
-  return modules.flatMap(({ path, source }) => (withheld.includes(path) ? [] : source))
 }

@@ -35,7 +35,9 @@ const answerSchema = z.object({
   files: z.array(z.tuple([z.string(), z.string()])),
   /** The paths of those whose package the user has named. */
   named: z.array(z.string()),
-  /** The path of each of them that has stand-ins for imports, and in base64 what is sent in its place. */
+  /** The paths of the modules of editable installations that only a computed name may import. */
+  guessed: z.array(z.string()),
+  /** The path of each of them that gets stand-ins for imports or loses its description, and in base64 what is sent in its place. */
   rewritten: z.array(z.tuple([z.string(), z.base64()])),
   /** For each import, null or why it would fail, as the rest of a sentence that ends with the module's name. */
   problems: z.array(z.string().nullable()),
@@ -46,13 +48,15 @@ const answerSchema = z.object({
 })
 
 export interface InstalledPackages
-  extends Omit<z.infer<typeof answerSchema>, 'files' | 'named' | 'rewritten'> {
+  extends Omit<z.infer<typeof answerSchema>, 'files' | 'named' | 'guessed' | 'rewritten'> {
   readonly files: readonly MountedFile[]
 }
 
 interface Setting {
   /** The top-level modules that tasks have already. */
   readonly available: readonly string[]
+  /** The names that the script and its modules may compute, as in `SourceFacts`. */
+  readonly guesses: readonly string[]
   readonly limits: PythonLimits
   readonly runtime: InterpreterRuntime
   /** The interpreter to ask, instead of the one on the PATH. */
@@ -62,7 +66,7 @@ interface Setting {
 /** Starts Python only if there are imports. If that fails, each of them has a problem. */
 export async function selectPackages(
   imports: readonly PackageImport[],
-  { available, limits, runtime, python }: Setting,
+  { available, guesses, limits, runtime, python }: Setting,
   signal?: AbortSignal,
 ): Promise<InstalledPackages> {
   const withoutPackages = (reason: string): InstalledPackages => {
@@ -78,12 +82,12 @@ export async function selectPackages(
     const stdout = await runNatively(
       executable,
       'packages',
-      { imports, available, limits, versions },
+      { imports, available, guesses, limits, versions },
       { signal },
     )
     const { data: answer } = answerSchema.safeParse(parseAnswer(stdout))
     if (answer === undefined) throw createProgramError()
-    const { withheld, sentences } = withholdFromPackages(answer.files, answer.named, COMMAND_WORDING)
+    const { withheld, sentences } = await withholdFromPackages(answer, COMMAND_WORDING)
     const sources = new Map(answer.files)
     for (const [path, base64] of answer.rewritten)
       sources.set(path, await storeInCache(Buffer.from(base64, 'base64'), signal))
@@ -100,7 +104,7 @@ export async function selectPackages(
   }
 }
 
-/** Returns the path of a file with this source text, since a task's library consists of local files. */
+/** Returns the path of a file with this content, since a task's library consists of local files. */
 async function storeInCache(source: Uint8Array, signal: AbortSignal | undefined): Promise<string> {
   const name = `python-module-${createHash('sha256').update(source).digest('hex').slice(0, 32)}`
   const fileIn = (folder: string): string => join(folder, 'module.py')

@@ -78,7 +78,7 @@ function guessFacts(text: string): SourceFacts {
   const items = [...text.matchAll(IMPORT_LINE)].flatMap(([, from, list]) => (from ?? list ?? '').split(','))
   const names = items.flatMap((item) => /^\p{IDC}+/u.exec(item.trim()) ?? [])
   const imports = names.map((name) => ({ name, isNested: true }))
-  return { imports, importsByName: [], checks: null, error: null }
+  return { imports, importsByName: [], relativeImports: [], guesses: ['*'], checks: null, error: null }
 }
 
 function hasUtf16Mark(bytes: Uint8Array): boolean {

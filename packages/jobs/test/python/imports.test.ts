@@ -128,13 +128,72 @@ it.runIf(hasPython)('WSM-12 an excluded package is not sent', async () => {
   await expect(programOf('p.py')).rejects.toThrow(/imports plugin, which you have named in exclude_modules/)
 })
 
-it.runIf(hasPython)("WSM-12 the hidden files of a script's own package are withheld", async () => {
-  write({ 'q.py': 'import own', 'own/__init__.py': '', 'own/.old/keys.py': 'KEY = 1' })
+write({
+  'kit/__init__.py': '',
+  'kit/.old/keys.py': 'KEY = 1',
+  'kit/models/__init__.py': '__all__ = ["linear"]',
+  'kit/models/linear.py': 'def fit(): from ..stats import mean',
+  'kit/models/remote.py': 'from .. import secrets',
+  'kit/secrets.py': 'KEY = 1',
+  'kit/stats.py': '',
+})
+
+it.runIf(hasPython).each([
+  ['import kit', '__init__'],
+  ['from kit import *; from kit.stats import mean', '__init__ stats'],
+  ['from kit.models import *', '__init__ models/__init__ models/linear stats'],
+  ['import kit.models.remote', '__init__ models/__init__ models/linear models/remote secrets stats'],
+  ['import kit; __import__("kit.secrets")', '__init__ secrets'],
+  ['# askee: modules=kit', '__init__ models/__init__ models/linear models/remote secrets stats'],
+])("CMP-25 of a script's own package, `%s` sends what it can import", async (code, modules) => {
+  write({ 'q.py': code })
   expect(await plan('q.py')).toEqual({
-    sent: ['q.py', 'own/__init__.py'],
-    messages: [expect.stringContaining('own/.old/keys.py')],
+    sent: ['q.py', ...modules.split(' ').map((name) => `kit/${name}.py`)],
+    messages: [],
   })
 })
+
+it.runIf(hasPython)(
+  'CMP-25 a computed name sends the modules that it may mean, except for secrets',
+  async () => {
+    write({ 'q.py': 'import kit\n__import__(f"kit.models.{input()}")' })
+    expect(await plan('q.py')).toEqual({
+      sent: [
+        'q.py',
+        ...['__init__', 'models/__init__', 'models/linear', 'models/remote', 'stats'].map(
+          (name) => `kit/${name}.py`,
+        ),
+      ],
+      messages: [expect.stringMatching(/withheld: kit\/secrets\.py\. .*modules=kit/)],
+    })
+  },
+)
+
+it.runIf(hasPython)(
+  'CMP-25 of an editable installation, a script gets what it can import, and no description',
+  async () => {
+    vi.stubEnv('ASKEE_CACHE', join(directory, 'cache'))
+    vi.stubEnv('PYTHONPATH', join(directory, 'project'))
+    onTestFinished(() => void vi.unstubAllEnvs())
+    write({
+      'project/ed.egg-info/PKG-INFO': 'Name: ed\nVersion: 1\n\nREADME',
+      'project/ed/__init__.py': 'def f(): from . import late',
+      'project/ed/late.py': '',
+      'project/ed/notes.py': '',
+      'project/ed/plugins/a.py': '',
+      'project/ed/plugins/secrets.py': 'KEY = 1',
+      's.py': 'import ed\n__import__("ed.plugins." + input())',
+    })
+    const { packages } = await programOf('s.py')
+    expect(packages.map(({ path }) => path.split('/askee-packages/')[1])).toEqual([
+      'ed.egg-info/PKG-INFO',
+      'ed/__init__.py',
+      'ed/late.py',
+      'ed/plugins/a.py',
+    ])
+    expect(readFileSync(packages[0]?.source ?? '', 'utf8')).toBe('Name: ed\nVersion: 1\n')
+  },
+)
 
 it.runIf(hasPython)(
   "WSM-12 a script gets stand-ins for a package's unused imports, and a warning about its limits",
@@ -187,7 +246,10 @@ it.runIf(hasPython)('WSM-11 without a Python, only a script that needs a package
 it.runIf(hasPython && process.platform !== 'win32').each([
   ['only prints a message', 'echo Python was not found >&2; exit 49'],
   ['gives another answer', 'echo [1]'],
-  ['is too old for the syntax', `echo '[{"imports":[],"importsByName":[],"checks":null,"error":"old"}]'`],
+  [
+    'is too old for the syntax',
+    `echo '[{"imports":[],"importsByName":[],"relativeImports":[],"guesses":[],"checks":null,"error":"old"}]'`,
+  ],
 ])('WSM-11 the runtime analyzes a script if the Python on the PATH %s', async (_, commands) => {
   write({ 'g.py': 'import os\nos.system("ls")', 'bin/python3': `#!/bin/sh\n${commands}` })
   chmodSync(join(directory, 'bin/python3'), 0o755)

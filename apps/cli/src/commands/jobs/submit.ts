@@ -6,10 +6,12 @@ import {
   expandInputs,
   inputFromBytes,
   limitToDeclaredMemory,
+  listNamedPaths,
   MAX_CAMPAIGN_TASKS,
   readAndPrepareModule,
   readCheckerModule,
   readInputs,
+  refusePrivateInputs,
   reportVolunteerWarnings,
   resendLostBlocks,
   resolveCampaignTerms,
@@ -134,5 +136,6 @@ async function readNamedInputs(names: readonly string[], emit: Emit): Promise<Ta
       `there are ${paths.length} inputs, but askee submit sends at most ${MAX_CAMPAIGN_TASKS} tasks. askee run takes any number.`,
     )
   }
+  await refusePrivateInputs(paths, listNamedPaths(names), '.')
   return readInputs(paths, emit)
 }

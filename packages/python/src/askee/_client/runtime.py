@@ -90,9 +90,15 @@ class Runtime:
         # Private modules of the standard library, such as `_struct`, may be built in without being listed.
         return module.startswith("_") and module in sys.stdlib_module_names
 
-    def withhold(self, files: Mapping[str, Path], named: Collection[str]) -> Withholding:
+    def withhold(
+        self, files: Mapping[str, Path], named: Collection[str], guessed: Collection[str]
+    ) -> Withholding:
         """Asks which files of the chosen packages stay here. Those of `named` packages never do."""
-        return _withhold(tuple((path, state_of(file)) for path, file in files.items()), frozenset(named))
+        return _withhold(
+            tuple((path, state_of(file)) for path, file in files.items()),
+            frozenset(named),
+            frozenset(guessed),
+        )
 
     def store(
         self, control: Path, memory_mb: int, files: Files, refresh: bool = False, options: Sequence[str] = ()
@@ -196,8 +202,15 @@ def _load_runtime(path: str | None) -> Runtime:
 
 
 @functools.lru_cache(maxsize=64)
-def _withhold(files: tuple[tuple[str, FileState], ...], named: frozenset[str]) -> Withholding:
-    answer = ask("packages", files=[(path, state[0]) for path, state in files], named=list(named))
+def _withhold(
+    files: tuple[tuple[str, FileState], ...], named: frozenset[str], guessed: frozenset[str]
+) -> Withholding:
+    answer = ask(
+        "packages",
+        files=[(path, state[0]) for path, state in files],
+        named=list(named),
+        guessed=list(guessed),
+    )
     return Withholding(frozenset(answer["withheld"]), answer["sentences"])
 
 

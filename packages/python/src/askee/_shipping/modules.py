@@ -4,8 +4,8 @@ Decides how each module that a function needs reaches its tasks.
 `Modules.require` makes that decision for one import. The module is either
 
 - in the runtime, or *provided*, which means that the researcher has listed its file in `files=`;
-- the researcher's *own*, which is neither installed nor standard. All its source files are sent, and what
-  they import is required in turn;
+- the researcher's *own*, which is neither installed nor standard. The source files of it that the code
+  can import are sent, and what they import is required in turn;
 - installed, in which case `Packages` chooses what to send;
 - or missing, which is an error unless the import is *optional*, that is, may never run.
 
@@ -76,7 +76,9 @@ class RuntimeContents(Protocol):
     def has(self, module: str) -> bool:
         """Whether it has this top-level module."""
 
-    def withhold(self, files: Mapping[str, Path], named: Collection[str]) -> Withholding:
+    def withhold(
+        self, files: Mapping[str, Path], named: Collection[str], guessed: Collection[str]
+    ) -> Withholding:
         """Decides which files of the chosen packages stay on this computer."""
 
 
@@ -133,8 +135,12 @@ class Modules:
             versions=runtime.packages,
         )
         self.withheld = Withholding(frozenset(), [])
-        #: The numbers of files and of named files that `_packages` had when they were last copied to `files`.
-        self._copied_counts = (0, 0)
+        self._own_modules = self._packages.own
+        #: The source files of `_local_parts` that are not sent, by path.
+        self._unsent: dict[str, Path] = {}
+        #: What `_packages` had when its files were last copied: the numbers of all and of named files, and
+        #: the guessed ones.
+        self._copied: tuple[int, int, frozenset[str]] = (0, 0, frozenset())
 
     def is_available(self, name: str) -> bool:
         """Whether tasks have a module's top, given what was required so far."""
@@ -162,6 +168,11 @@ class Modules:
 
         :raises AskeeError: `askee/missing-module`
         """
+        self._own_modules.need([name])
+        self._require(name, user, is_optional)
+        self._add_own_modules()
+
+    def _require(self, name: str, user: str, is_optional: bool) -> None:
         self.imports.add(name)
         top = top_of(name)
         if top in self._unread_provided:
@@ -182,12 +193,18 @@ class Modules:
         """
         self.require(submodule, "the function", is_optional=top_of(submodule) in self._named_tops)
 
-    def require_imports(self, tree: ast.AST, user: str, is_optional: bool = False) -> None:
-        """
-        Requires the modules that some code imports, and warns about its pitfalls.
+    def require_imports(self, tree: ast.AST, user: str, package: str = "") -> None:
+        """Requires the modules that a function of this package imports, and warns about its pitfalls."""
+        self._own_modules.follow(tree, package)
+        self._require_imports(tree, user, is_optional=False)
+        self._add_own_modules()
 
-        :param is_optional: whether the code may never run
-        """
+    def allow_any_import(self) -> None:
+        """Records that code which cannot be read may compute the name of an own package's module."""
+        self._own_modules.guess(["*"])
+        self._add_own_modules()
+
+    def _require_imports(self, tree: ast.AST, user: str, is_optional: bool) -> None:
         if is_optional:
             # Optional code gets no warnings, but a call may still run it and so read the clock.
             self.reads_clock |= reads_clock(tree)
@@ -208,6 +225,8 @@ class Modules:
             self._add_local(name, is_named=True)
             for part, roots in self._parts_of(name).items():
                 self._add_data_files(part, roots)
+            self._own_modules.need(module_name_of(path) for path in self._unsent if top_of_path(path) == top)
+            self._add_own_modules()
             return
         self._add_named_installed(name)
         if top in self._packages.tops:
@@ -253,14 +272,14 @@ class Modules:
             if not self._is_own(top, roots_of(top)):
                 self._packages.note_fallback(top)
         for imported in list_imports(tree):
-            self.require(imported.name, user, is_optional or imported.is_conditional)
+            self._require(imported.name, user, is_optional or imported.is_conditional)
 
     def _require_imported_by_name(self, tree: ast.AST, user: str) -> None:
         """Requires, as optional, the installed packages in calls such as `import_module("a")`."""
         for name in list_literal_arguments(tree, ("import_module", "__import__"), position=0):
             top = top_of(name)
             if not self._runtime.has(top) and any(map(is_installed, roots_of(top))):
-                self.require(name, user, is_optional=True)
+                self._require(name, user, is_optional=True)
 
     def _check_code(self, tree: ast.AST, user: str) -> None:
         """Warns once about the pitfalls of some code, and records whether it reads the clock."""
@@ -327,9 +346,11 @@ class Modules:
         # `imports` decides what a snapshot of the interpreter has loaded, which saves each task that work.
         self.imports |= self._packages.imports
         files, named = self._packages.files, self._packages.named_paths
-        if self._copied_counts != (len(files), len(named)):
-            self.withheld = self._runtime.withhold(files, named)
-            self._copied_counts = len(files), len(named)
+        guessed = frozenset(self._own_modules.guessed)
+        if self._copied != (len(files), len(named), guessed):
+            own = {path: self._own_modules.offered[path] for path in sorted(guessed)}
+            self.withheld = self._runtime.withhold(files | own, named, guessed)
+            self._copied = len(files), len(named), guessed
             for path, file in files.items():
                 if path not in self.withheld.paths:
                     self.files.setdefault(path, file)
@@ -347,7 +368,7 @@ class Modules:
                 self._add_part(part, roots, is_named)
 
     def _add_part(self, part: str, roots: list[Path], is_named: bool) -> None:
-        """Sends the source files of one of the researcher's own packages, and requires what they import."""
+        """Makes the source files of one of the researcher's own packages known to `_add_own_modules`."""
         top = top_of(part)
         if needs_extensions(roots):
             advice = self.limits.compiled.get(top, "`askee runtime` lists the volunteers' packages")
@@ -359,8 +380,24 @@ class Modules:
         self._local_parts.add(part)
         if part == top:
             self.own.append(top)
-        for path, file in sendable_files(part, roots, ".py").items():
-            self._add_source_file(top, path, file)
+        files = sendable_files(part, roots, ".py")
+        self._unsent.update(files)
+        self._own_modules.offered.update(files)
+        # A call's value may be a sentinel of a module that no code imports.
+        for path, file in files.items():
+            if module := sys.modules.get(module_name_of(path)):
+                self._add_sentinels(module, file.read_bytes())
+
+    def _add_own_modules(self) -> None:
+        """Sends the modules of the researcher's own packages that the code so far can import."""
+        while self._unsent:
+            chosen = self._own_modules.choose()
+            self._copy_from_packages()
+            paths = (self._unsent.keys() & chosen.keys()) - self.withheld.paths
+            if not paths:
+                return
+            for path in sorted(paths):
+                self._add_source_file(top_of_path(path), path, self._unsent.pop(path))
 
     def _add_source_file(self, top: str, path: str, file: Path) -> None:
         """Sends one file of the researcher's own package `top`, and requires what it imports."""
@@ -370,8 +407,8 @@ class Modules:
         # A package may have modules, such as plots or tests, that this program never loads.
         is_optional = name != top and name not in sys.modules
         with contextlib.suppress(SyntaxError):
-            self.require_imports(ast.parse(source), path, is_optional)
-        # Unlike `require_imports`, this follows relative imports, which may lead to a separate part too.
+            self._require_imports(ast.parse(source), path, is_optional)
+        # Unlike `_require_imports`, this follows relative imports, which may lead to a separate part too.
         for imported in imports_of(file, name):
             if top_of(imported) == top:
                 self._add_separate_parts(imported)
@@ -391,10 +428,11 @@ class Modules:
             with contextlib.suppress(SyntaxError):
                 tree = ast.parse(self._read_source(top, file))
                 self._check_code(tree, file.name)
+                self._own_modules.follow(tree)
                 for imported in list_imports(tree):
                     self.imports.add(imported.name)
                     if top_of(imported.name) in self._unread_provided:
-                        self.require(imported.name, top)
+                        self._require(imported.name, top, is_optional=False)
 
     def _read_source(self, name: str, file: Path) -> bytes:
         """
@@ -406,9 +444,12 @@ class Modules:
         if module := sys.modules.get(name):
             refuse_edited_functions(module, file, source)
             self.loaded[name] = LoadedModule(module, source, may_be_edited(module))
-            if b"object()" in source:
-                self.sentinels = _find_sentinels(module) | self.sentinels
+            self._add_sentinels(module, source)
         return source
+
+    def _add_sentinels(self, module: ModuleType, source: bytes) -> None:
+        if b"object()" in source:
+            self.sentinels = _find_sentinels(module) | self.sentinels
 
 
 def _find_sentinels(module: ModuleType) -> dict[int, tuple[str, str]]:

@@ -221,7 +221,7 @@ class CallPickler(pickle.Pickler):
             self._collect_globals(codes, {})
             return Computed(rebuild.module_value, loaded.module.__name__, "__dict__"), {}
         if source:
-            self._modules.require_imports(source.node, function.__name__)
+            self._modules.require_imports(source.node, function.__name__, scope.get("__package__") or "")
             package = self._require_relative_imports(source, scope)
         else:
             self._require_imports_of_bytecode(codes, function.__name__)
@@ -252,6 +252,8 @@ class CallPickler(pickle.Pickler):
             self._modules.reads_clock |= not CLOCKS.keys().isdisjoint(code.co_names)
             if not {"getattr", "hasattr"}.isdisjoint(code.co_names):
                 self._modules.looked_up.update(text for text in code.co_consts if isinstance(text, str))
+            if not {"import_module", "__import__", "pkgutil"}.isdisjoint(code.co_names):
+                self._modules.allow_any_import()
             for name in imported_names(code):
                 # The instructions do not show whether an import always runs.
                 self._modules.require(name, user, is_optional=True)

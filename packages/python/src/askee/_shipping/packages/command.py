@@ -30,6 +30,8 @@ class Request(TypedDict):
     imports: list[PackageImport]
     #: The top-level modules that tasks have already.
     available: list[str]
+    #: The names that the script and its modules may compute, as `list_guesses` returns them.
+    guesses: list[str]
     #: The runtime's Python version, and advice about the packages that it lacks.
     limits: dict[str, object]
     #: The versions of the runtime's packages, by distribution name.
@@ -41,6 +43,8 @@ class Answer(TypedDict):
     files: list[tuple[str, str]]
     #: The paths of those whose package the researcher has named.
     named: list[str]
+    #: The paths of the editable installations' modules that only a computed name may import.
+    guessed: list[str]
     #: The paths of those whose content is replaced, each with the new content in base64.
     rewritten: list[tuple[str, str]]
     #: For each import of the request, None or the message of `Unavailable`.
@@ -53,10 +57,12 @@ def main() -> None:
     request: Request = json.load(sys.stdin.buffer)
     available = frozenset(request["available"])
     packages = Packages(lambda top: top in available, request["limits"], _NAMING, request["versions"])
+    packages.own.guess(request["guesses"])
     problems = [_add(packages, wanted) for wanted in request["imports"]]
     answer = Answer(
         files=[(path, str(file)) for path, file in sorted(packages.files.items())],
         named=sorted(packages.named_paths),
+        guessed=sorted(packages.own.guessed),
         rewritten=[(path, base64.b64encode(source).decode()) for path, source in packages.rewritten.items()],
         problems=problems,
         summary=packages.summary(),

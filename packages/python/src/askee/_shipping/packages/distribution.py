@@ -17,7 +17,7 @@ import re
 import sys
 import urllib.parse
 import urllib.request
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from pathlib import Path
 
 from .imports import When, imports_of
@@ -31,6 +31,8 @@ _SENT_METADATA = re.compile(
 )
 #: The names of the main metadata file. The empty one stands for an `.egg-info` that is itself that file.
 _MAIN_METADATA = ("METADATA", "PKG-INFO", "")
+#: Matches a project's description, which is usually its README: an old header, or all after the headers.
+_DESCRIPTION = re.compile(rb"^Description:.*\n?(?:[ \t].*\n?)*|^\r?\n[\s\S]*", re.MULTILINE | re.IGNORECASE)
 #: Matches a line of metadata whose URL has a password or token, such as
 #: `Requires-Dist: a @ https://token@host/a.zip` or `Home-page: https://user:password@host`.
 _CREDENTIAL = re.compile(
@@ -171,6 +173,21 @@ class Distribution:
             if file == self.info or _SENT_METADATA.fullmatch(file.relative_to(self.info).parts[0]):
                 files[file.relative_to(self.info.parent).as_posix()] = file
         return files
+
+    @functools.cached_property
+    def metadata_without_description(self) -> dict[str, bytes]:
+        """What is sent in place of main metadata that has a description, which may show a token."""
+        shortened = {}
+        for path, file in self.metadata.items():
+            if path.partition("/")[2] in _MAIN_METADATA:
+                headers, count = _DESCRIPTION.subn(b"", file.read_bytes())
+                if count > 0:
+                    shortened[path] = headers
+        return shortened
+
+    def paths_without_stray_links(self) -> Iterable[str]:
+        """Leaves out the symbolic links that point out of the package, unless it is in `site-packages`."""
+        return self.paths if is_installed(self.site) else filter(self.contains, self.paths)
 
     def contains(self, path: str) -> bool:
         """Whether a file is really the distribution's, rather than a link that leaves its package."""
@@ -324,6 +341,11 @@ class Distribution:
         if self._package_here is None:
             return file.relative_to(self.site).as_posix()
         return (self._package_in_task / file.relative_to(self._package_here)).as_posix()
+
+
+def total_size(files: Iterable[Path]) -> int:
+    # An empty file counts as one byte, so that only a distribution without files has the size 0.
+    return sum(max(1, file.stat().st_size) for file in files)
 
 
 def normalize_project(name: str) -> str:

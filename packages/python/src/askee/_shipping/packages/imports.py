@@ -129,7 +129,7 @@ def _read_imports(file: Path, package: str, _modified_ns: int) -> dict[str, When
     imports += [(name, When.LATER) for name in imported_by_name(source)]
     most_certain: dict[str, When] = {}
     for name, when in imports:
-        absolute = _make_absolute(name, package)
+        absolute = make_absolute(name, package)
         if not absolute or when is When.NEVER:
             continue
         if absolute not in most_certain or when < most_certain[absolute]:
@@ -190,7 +190,7 @@ def _when_block_runs(keyword: str, line: str) -> When:
     return When.NEVER if _FALSE_CONDITION.match(line) else When.GUARDED
 
 
-def _make_absolute(name: str, package: str) -> str:
+def make_absolute(name: str, package: str) -> str:
     """In the package `a.b`, turns `.c` into `a.b.c`, and `..c` into `a.c`. It also drops a final dot."""
     rest = name.lstrip(".")
     leading_dots = len(name) - len(rest)

@@ -21,10 +21,11 @@ from pathlib import Path
 from typing import Any
 
 from .descriptions import describe_fallbacks, describe_packages, describe_version_conflicts, format_size
-from .distribution import Distribution, normalize_project
+from .distribution import Distribution, normalize_project, total_size
 from .environment import current_environment
 from .imports import When, imports_of
 from .installed import LIBRARY, is_installed, module_name, path_of, prefixes, top_of, top_of_path
+from .own_modules import OwnModules
 from .tracing import Sources, StandIns, Tracer, Unavailable
 from .unused_imports import STAND_IN_FILES
 
@@ -76,7 +77,7 @@ class Packages:
         """
         #: The files to send, from which the caller must still withhold the private ones.
         self.files: _Files = {}
-        #: What is sent instead of a file's content, by path, where an import was replaced by a stand-in.
+        #: What is sent instead of a file's content, by path: it has stand-ins or lacks a description.
         self.rewritten: dict[str, bytes] = {}
         #: The top-level modules in `files`.
         self.tops: set[str] = set()
@@ -84,6 +85,8 @@ class Packages:
         self.imports: set[str] = set()
         #: The paths of the named packages' files, which are sent even if they may hold a secret.
         self.named_paths: set[str] = set()
+        #: The modules of editable installations, of which only those are sent that the code can import.
+        self.own = OwnModules()
         #: Whether tasks get `_DISABLED_JIT` in place of Numba.
         self._replaces_numba = _is_jit_disabled()
         provided = {"numba"} if self._replaces_numba else set()
@@ -210,7 +213,13 @@ class Packages:
 
     def _sent_bytes(self) -> dict[Distribution, int]:
         """Returns the size of each chosen distribution of which any file is sent."""
-        return {distribution: size for distribution, size in self._chosen.items() if size}
+        unsent = self.own.offered.keys() - self.own.choose().keys() - self.files.keys()
+        sizes = {
+            sent: size - total_size(sent.files[path] for path in unsent.intersection(sent.files))
+            for sent, size in self._chosen.items()
+            if size
+        }
+        return {sent: size for sent, size in sizes.items() if size}
 
     def _try_to_add(self, name: str, is_optional: bool) -> Unavailable | None:
         """Does the work of `add`, and returns its error instead of raising it."""
@@ -237,7 +246,7 @@ class Packages:
         self._named.update(owners)
         distributions = self._with_requirements([*owners, *self._owners(sources)], is_named=True)
         self._choose_named(sources, distributions)
-        allowed = {path for folder in folders for path in _paths_without_stray_links(folder)}
+        allowed = {path for folder in folders for path in folder.paths_without_stray_links()}
         self.add_named_files({path: files[path] for path in paths if path in allowed})
         self._add_stand_ins(stand_ins)
         self._explore(sources, adds_extras=True)
@@ -340,9 +349,18 @@ class Packages:
         self._chosen.update(sizes)
         for distribution, files in files_of.items():
             self._record_left_out(distribution)
-            self._include(files)
+            if files:
+                self.rewritten.update(distribution.metadata_without_description)
             if distribution in self._named:
-                self.named_paths.update(files)
+                self.add_named_files(files)
+            elif distribution.is_editable and files:
+                self.own.offered.update({path: file for path, file in files.items() if path.endswith(".py")})
+                self._include(distribution.metadata)
+            else:
+                self._include(files)
+        self.own.need(sources)
+        editable = {path for sent in self._chosen if sent.is_editable for path in sent.files}
+        self._include({path: file for path, file in self.own.choose().items() if path in editable})
         # `files_of` lacks a traced module that lies in a `tests` folder, or that several projects share.
         self._include({path_of(module, file): file for module, file in sources.items()})
         self._tracer.sent.update(sources)
@@ -470,17 +488,5 @@ def _is_sent_if_named(path: str) -> bool:
     return not LIBRARY.search(path) and "tests" not in below_top
 
 
-def _paths_without_stray_links(folder: Distribution) -> Iterable[str]:
-    """Leaves out the symbolic links that point out of the package, unless it is in `site-packages`."""
-    if is_installed(folder.site):
-        return folder.paths
-    return filter(folder.contains, folder.paths)
-
-
 def _sizes(files_of: Mapping[Distribution, _Files]) -> dict[Distribution, int]:
-    return {distribution: _total_size(files) for distribution, files in files_of.items()}
-
-
-def _total_size(files: _Files) -> int:
-    # An empty file counts as one byte, so that only a distribution without files has the size 0.
-    return sum(max(1, file.stat().st_size) for file in files.values())
+    return {distribution: total_size(files.values()) for distribution, files in files_of.items()}

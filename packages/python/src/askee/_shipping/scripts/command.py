@@ -21,6 +21,7 @@ from typing import TypedDict
 from ..._limits import Limits
 from ..failing_calls import Unsupported
 from ..fallbacks import find_fallbacks
+from ..possible_imports import list_guesses, list_relative_names
 from ..syntax import Import, list_imports
 from .parsing import PARSE_ERRORS, decode_source, describe_error, recover_imports
 from .unsupported import FailingCalls, find_failing_calls, may_avoid_calls
@@ -28,6 +29,8 @@ from .unsupported import FailingCalls, find_failing_calls, may_avoid_calls
 #: Matches `import_module("a.b")` or `__import__("a.b")` anywhere in the text, even in a string for `exec`.
 #: The matched modules are sent, so a stricter pattern would change the keys of tasks.
 _IMPORT_BY_NAME = re.compile(r"""\b(?:import_module|__import__)\(\s*["'](\w[\w.]*)["']\s*[,)]""", re.ASCII)
+#: Matches the sign of an import that `recover_imports` does not find.
+_OTHER_IMPORT = re.compile(r"\bfrom\s*\.|import_module|__import__|pkgutil|__all__")
 #: `_blank_strings` keeps a string of one word, because it may name a type, as in `dtype="int"`.
 _WORD = re.compile(r"\w+", re.ASCII)
 _ELLIPSIS = "…"
@@ -74,6 +77,8 @@ class Checks(TypedDict):
 class Facts(TypedDict):
     imports: list[ImportedName]
     importsByName: list[str]
+    relativeImports: list[str]
+    guesses: list[str]
     checks: Checks | None
     error: str | None
 
@@ -91,17 +96,32 @@ def _analyze(file: SourceFile, table: Table) -> Facts:
     text = decode_source(binascii.a2b_base64(file["base64"]))
     by_name = list(dict.fromkeys(_IMPORT_BY_NAME.findall(text)))
     if len(text) > _MAX_PARSED_LENGTH:
-        imports = _distinct(recover_imports(text))
-        reason = f"more than {_MAX_PARSED_LENGTH:,} characters"
-        return Facts(imports=imports, importsByName=by_name, checks=_skipped_checks(), error=reason)
+        return _recover(text, by_name, _skipped_checks(), f"more than {_MAX_PARSED_LENGTH:,} characters")
     try:
         tree = ast.parse(text)
-        imports = _distinct(list_imports(tree))
-        checks = _check(tree, file["isScript"], table)
+        return Facts(
+            imports=_distinct(list_imports(tree)),
+            importsByName=by_name,
+            relativeImports=list_relative_names(tree),
+            guesses=list_guesses(tree),
+            # The checks come last, because they change the tree.
+            checks=_check(tree, file["isScript"], table),
+            error=None,
+        )
     except PARSE_ERRORS as error:
-        imports = _distinct(recover_imports(text))
-        return Facts(imports=imports, importsByName=by_name, checks=None, error=describe_error(error))
-    return Facts(imports=imports, importsByName=by_name, checks=checks, error=None)
+        return _recover(text, by_name, None, describe_error(error))
+
+
+def _recover(text: str, by_name: list[str], checks: Checks | None, error: str) -> Facts:
+    """Returns the facts of a file that has no syntax tree."""
+    return Facts(
+        imports=_distinct(recover_imports(text)),
+        importsByName=by_name,
+        relativeImports=[],
+        guesses=["*"] if _OTHER_IMPORT.search(text) else [],
+        checks=checks,
+        error=error,
+    )
 
 
 def _skipped_checks() -> Checks:
