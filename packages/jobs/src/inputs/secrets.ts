@@ -52,9 +52,9 @@ const RANDOM_WORD =
 const PRIVATE_KEY = /-----BEGIN [A-Z ]{0,20}PRIVATE KEY(?: BLOCK)?-----(?:\s|\\[rn]){1,99}[\w+/]{4}/
 /** Matches a setting such as `DB_PASSWORD=value` or `"api_key": "value"`, for which secretlint has no rule. */
 const ASSIGNMENT =
-  /(?:(?<password>pass(?:word|wd|phrase)|(?:db|ftp|mail|smtp|sql)_pass|pwd)|secret|token|(?:api|access|secret|private|account|licen[sc]e)[_.-]?key)\\?["']?\]?[ \t]{0,40}(?:[:=]|<-|=>)[ \t]{0,4}(?<quote>\\?["'])?(?<value>[^\s"'\\]{4,2000})/gi
+  /(?:(?<password>pass(?:word|wd|phrase)|(?:db|ftp|mail|smtp|sql)_(?:pass|pwd)|uid=[\w@.-]{1,60}; ?pwd)|secret|token|(?:api|access|secret|private|account|licen[sc]e)[_.-]?key)\\?["']?\]?[ \t]{0,40}(?:[:=]|<-|=>)[ \t]{0,4}(?<quote>\\?["'])?(?<value>[^\s"'\\]{4,2000})/gi
 /** Matches the password in a URL. secretlint knows only some schemes, and only passwords without punctuation. */
-const URL_PASSWORD = /:\/\/[^\s/:@"',]{0,99}:([^\s/@"',]{3,99})@\w/g
+const URL_PASSWORD = /[a-z]{3}\d?:\/\/[\w.%-]{0,99}:([^\s/@"',]{3,99})@[a-z\d][a-z\d.-]/g
 /** Matches a value that refers to another, that the reader must replace, or that is a measurement. */
 const PLACEHOLDER = /^(?:[$%{<[(*/.=]|(?:none|null|true|false)\b|pass[a-z]*$|your|x{3}|-?\d+\.\d)/i
 /** Matches the name of a file in which a value needs no quotation marks. */
@@ -105,8 +105,8 @@ let secretlint: ReturnType<typeof loadSecretlint> | undefined
 async function loadSecretlint(): Promise<(text: string) => Promise<boolean>> {
   const { lintSource } = await import('@secretlint/core')
   const preset = await import('@secretlint/secretlint-rule-preset-recommend')
-  // A comment that silences the linter is no permission to send the file.
-  const rules = preset.rules.filter(({ meta }) => !meta.id.endsWith('-filter-comments'))
+  // A comment that silences the linter is no permission to send the file. SendGrid's rule matches the quality scores of FASTQ.
+  const rules = preset.rules.filter(({ meta }) => !/-(?:filter-comments|sendgrid)$/.test(meta.id))
   const options = { config: { rules: rules.map((rule) => ({ id: rule.meta.id, rule })) } }
   return async (content) => {
     const source = { content, filePath: 'file.txt', ext: '.txt', contentType: 'text' } as const
