@@ -22,8 +22,8 @@ const PRUNE_PERIOD = 10 * MINUTE
 export class AdmissionService {
   readonly #ctx: RequesterContext
   readonly #campaigns: CampaignRegistry
-  /** The connected nodes that have applied, and so accept notices. */
-  readonly #applied = new Set<NodeId>()
+  /** The connected nodes that have applied, and so accept notices, each with the number of its listings. */
+  readonly #applied = new Map<NodeId, number>()
   /** Expelled nodes, each with the time until which it may hold a valid ticket for shared data. */
   readonly #voided = new Map<NodeId, Timestamp>()
   /** The campaigns for which tickets have been issued since the start. */
@@ -42,10 +42,11 @@ export class AdmissionService {
   open(peerCount: () => number, onAdmitted: (node: NodeId) => void): () => void {
     const { mesh, admission, timers, restrictions } = this.#ctx
     const listingFor = (node: NodeId) => {
-      if (mesh.isConnected(node)) this.#applied.add(node)
+      const turn = this.#applied.get(node) ?? 0
+      if (mesh.isConnected(node)) this.#applied.set(node, turn + 1)
       const open = this.#campaigns.byUrgency().filter((campaign) => isAdmitted(admission, campaign, node))
       return {
-        manifests: open.slice(0, MAX_LISTED_CAMPAIGNS).map(({ signed }) => signed.bytes),
+        manifests: selectListed(open, turn).map(({ signed }) => signed.bytes),
         spread: heartbeatInterval(peerCount() * SPREAD_FRACTION, 0),
       }
     }
@@ -128,7 +129,7 @@ export class AdmissionService {
   #enforce(changed: NodeId | undefined): void {
     for (const campaign of this.#campaigns.running())
       this.expel(campaign, changed === undefined ? nodesOf(campaign) : [changed])
-    for (const node of changed === undefined ? this.#applied : [changed]) this.askToReapply(node)
+    for (const node of changed === undefined ? this.#applied.keys() : [changed]) this.askToReapply(node)
   }
 
   /** Does nothing unless the node has applied since it connected. */
@@ -163,6 +164,15 @@ export class AdmissionService {
       }
     }
   }
+}
+
+/** Only a listing reveals a private campaign. The most urgent ones therefore fill half of it, and the others take turns. */
+function selectListed(campaigns: readonly Campaign[], turn: number): Campaign[] {
+  if (campaigns.length <= MAX_LISTED_CAMPAIGNS) return [...campaigns]
+  const half = MAX_LISTED_CAMPAIGNS / 2
+  const others = campaigns.slice(half)
+  const start = (turn * half) % others.length
+  return [...campaigns.slice(0, half), ...[...others.slice(start), ...others].slice(0, half)]
 }
 
 function nodesOf({ state }: Campaign): NodeId[] {

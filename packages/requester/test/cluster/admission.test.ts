@@ -1,6 +1,7 @@
 import { invitationKeyOf, proveInvitation } from '@askee/compute-protocol/admission'
 import { PROTOCOL_FEATURES } from '@askee/compute-protocol/features'
 import { signImageAccessTicket } from '@askee/compute-protocol/image-sources'
+import { MAX_LISTED_CAMPAIGNS } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { readChunkDigests } from '@askee/compute-protocol/shared-image'
 import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2 } from '@askee/compute-protocol/topic'
@@ -445,4 +446,13 @@ describe('an application that the requester cannot store', () => {
     await expectFinished(requester, await submit(requester))
     expect(steps.slice(0, 2)).toEqual(['applied', 'offering'])
   })
+})
+
+it('CMP-25 a volunteer finds a private job behind more waiting ones than a listing holds', async () => {
+  const requester = await invitingRequester()
+  for (let i = 0; i < 2 * MAX_LISTED_CAMPAIGNS; i++)
+    await submit(requester, { purpose: `not agreed to ${i}` })
+  const id = await submit(requester)
+  await join({ secrets: [SECRET] })
+  await cluster.time.until(() => requester.list([id])[0]?.state === 'finished')
 })
