@@ -1,10 +1,12 @@
 /** The request with which a volunteer reports to a project how long its consent lasts. */
+import { PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
 import type { ProtocolLimits, ProtocolName } from '@askee/core'
 import { z } from 'zod'
 
 export const CONSENT_PERIOD_PROTOCOL: ProtocolName = '/askee/project/consent-period/1'
 export const CONSENT_PERIOD_LIMITS: ProtocolLimits = {
-  ratePerSecond: 2,
+  // A report follows each application, so this must not be below their rate.
+  ratePerSecond: PROTOCOL_LIMITS.applyForStanding.ratePerSecond,
   burst: 32,
   concurrency: 4,
   maxRequestBytes: 64,
