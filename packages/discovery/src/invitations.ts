@@ -243,6 +243,8 @@ export function createInvitationService(components: InvitationServiceComponents)
   const acceptances = new ListenerSet<[NodeId]>((error) =>
     logger.warn({ error: errorText(error) }, 'a new volunteer could not be stored'),
   )
+  /** The stored addresses that the mesh no longer needs. */
+  const released = new WeakSet<InvitationsState['awaited'][number]>()
   const directRoute = components.isDeclaredReachable === true ? 'declared' : 'direct'
 
   const withLinks = (
@@ -314,7 +316,8 @@ export function createInvitationService(components: InvitationServiceComponents)
     for (const one of state.awaited) {
       if (signal.aborted) return
       const answer = answerTo(one.invitation)
-      if (answer === 'no' || (answer === 'none' && one.until <= confirmedTime(clock))) settled.add(one)
+      // The user may return to an invitation that was declined or ended, as long as it is valid.
+      if (!isAgreed(one) && one.until <= confirmedTime(clock)) settled.add(one)
       if (answer !== 'yes') continue
       // This node may need the relay to be reached itself.
       const isNeededRelay =
@@ -328,13 +331,17 @@ export function createInvitationService(components: InvitationServiceComponents)
         logger.debug({ address, error: errorText(error) }, 'a peer of an invitation does not answer yet')
       }
     }
-    if (settled.size === 0 || signal.aborted) return
-    const awaited = state.awaited.filter((one) => !settled.has(one))
-    const needed = new Set(awaited.map(({ address }) => getPeerId(address)))
-    for (const { address } of settled) {
-      const peer = getPeerId(address)
+    if (signal.aborted) return
+    const isNeeded = (one: InvitationsState['awaited'][number]): boolean =>
+      !settled.has(one) && answerTo(one.invitation) !== 'no'
+    const needed = new Set(state.awaited.filter(isNeeded).map(({ address }) => getPeerId(address)))
+    for (const one of state.awaited.filter((one) => !isNeeded(one) && !released.has(one))) {
+      released.add(one)
+      const peer = getPeerId(one.address)
       if (peer !== undefined && !needed.has(peer)) mesh.forget?.(peer)
     }
+    if (settled.size === 0) return
+    const awaited = state.awaited.filter((one) => !settled.has(one))
     try {
       persist({ awaited })
     } catch (error) {
@@ -448,7 +455,8 @@ export function createInvitationService(components: InvitationServiceComponents)
       stun: stunOf(invitation),
     }),
     inherit(invitation, from) {
-      remember(invitation, peersOf(from), clock.now())
+      const until = state.awaited.find((one) => one.invitation === from)?.until ?? clock.now()
+      remember(invitation, peersOf(from), until)
       for (const one of state.secrets ?? [])
         if (one.invitation === from) remember(invitation, [], 0, one.secret)
     },

@@ -221,6 +221,10 @@ describe('invitations', () => {
       await time.advance(60_000)
     }
     expect(forgotten).toEqual([requester.mesh.self])
+    // The user can return while the invitation is valid.
+    expect(reader.peersOf('a')).toHaveLength(1)
+    await time.advance(600_000)
+    expect([reader.peersOf('a'), forgotten.length]).toEqual([[], 1])
   })
 
   it('DIS-4 CON-1 dials at most four bootstrap peers, and only while the consent lasts', async () => {
