@@ -72,6 +72,7 @@ export const STATE_FILES = {
     "when announcements, the inbox's code, invitation files and requested certificates expire",
   ),
   'suspicion-reports': replaceable("volunteers' reports that the project's key may be stolen"),
+  'pairing-name': replaceable('the name that you last gave this computer when pairing it'),
   partners: replaceable('the partners’ usual behavior'),
   'project-cache': replaceable('the projects’ profiles and news'),
   signals: replaceable('last week’s use of this computer'),

@@ -9,7 +9,9 @@ import { AskeeError, type NodeId } from '@askee/core'
 import { parsePairingCode } from '@askee/core/text'
 import { HOUR } from '@askee/core/units'
 import { offerPairing, type PairingOffer, redeemPairingCode } from '@askee/discovery'
+import { z } from 'zod'
 import type { Uses } from '../../http/components.ts'
+import { openDisposableStateFile } from '../../runtime/state-files.ts'
 import { createInvitationIssuer, type InvitationIssuer } from '../invitations/issuer.ts'
 
 type Components = Uses<'credentials' | 'invitations' | 'mesh' | 'recoveryTerms' | 'requester'>
@@ -24,14 +26,25 @@ interface Pairing {
 export class PairingService {
   readonly #components: Components
   readonly #issuer: InvitationIssuer
+  readonly #chosenName: { read(): string | undefined; write(name: string): void }
   #current: Pairing | undefined
 
   constructor(components: Components) {
     this.#components = components
     this.#issuer = createInvitationIssuer(components)
+    this.#chosenName = openDisposableStateFile(
+      components,
+      'pairing-name',
+      z.string().max(MAX_MACHINE_NAME_LENGTH),
+    )
   }
 
+  /** The name to send with another computer's code: the one that the user last chose for that, if any. */
   suggestName(): string {
+    return this.#chosenName.read() ?? this.#ownName()
+  }
+
+  #ownName(): string {
     const host = hostname().split('.')[0]?.slice(0, MAX_MACHINE_NAME_LENGTH)
     return this.#components.credentials.name() ?? (host || 'Askee')
   }
@@ -46,7 +59,7 @@ export class PairingService {
     this.cancel()
     const invitation = this.#issuer.create(
       invitationRequestSchema.parse({
-        name: defaults.name ?? last?.name ?? this.suggestName(),
+        name: defaults.name ?? last?.name ?? this.#ownName(),
         purpose: last?.purpose ?? defaults.purpose,
         kinds: last?.kinds ?? ['scientific-compute'],
         ramMbMax: last?.limits?.ramMbMax,
@@ -88,7 +101,9 @@ export class PairingService {
     const own = parsePairingCode(this.#current?.offer.code ?? '')
     if (own !== undefined && own.characters === parsePairingCode(code)?.characters)
       throw new AskeeError('pairing/own', "This is this computer's own code. Enter it on the other one.")
-    return redeemPairingCode(this.#components, code, name, signal)
+    const link = await redeemPairingCode(this.#components, code, name, signal)
+    if (name !== undefined && name !== this.suggestName()) this.#chosenName.write(name)
+    return link
   }
 
   /** A private invitation alone admits no machine to a project that demands approval. The owner's code counts as one. */
