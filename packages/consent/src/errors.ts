@@ -23,8 +23,6 @@ export type ConsentErrorCode =
   | 'consent/expired'
   | 'consent/not-yet-valid'
   | 'consent/revoked'
-  /** The machine's owner has already refused this manifest. */
-  | 'consent/refused'
   | 'consent/suspended'
   /** This node has no recent evidence that the consent is still valid, so it may have been revoked. */
   | 'consent/stale'

@@ -5,9 +5,10 @@
 
 export type { ConsentErrorCode } from './errors.ts'
 export * from './gate.ts'
-export { type ConsentChoices, diffTerms, intersectTerms, type TermDifference } from './intersect.ts'
+export { diffTerms, intersectTerms, listLoweredTerms, type TermDifference } from './intersect.ts'
 export type { ConsentHistory, HistoryEntry, HistoryEventType } from './life/history.ts'
 export { type ConsentInventory, createConsentInventory, type ErasureResult } from './life/inventory.ts'
+export { findLastChoice } from './life/last-choice.ts'
 export type { ConsentClause } from './life/lines.ts'
 export * from './life/manifest.ts'
 export type * from './life/registry.ts'
@@ -21,6 +22,7 @@ export { createRevocationStore, type RevocationStore } from './revocation/store.
 export { CONSENT_PROTOCOLS, createConsentTopicRules, REVOCATION_TOPIC } from './revocation/topic.ts'
 export * from './revocation/verifier.ts'
 export {
+  type ConsentChoices,
   type ConsentPermissions,
   type ConsentTerms,
   DATA_CATEGORIES,

@@ -2,21 +2,14 @@ import { consentError } from './errors.ts'
 import {
   buildPermissions,
   CONSENT_LIMIT_DEFINITIONS,
-  type ConsentLimitValues,
+  type ConsentChoices,
   type ConsentTerms,
   flattenLimits,
   LIMIT_NAMES,
   MONITORING_FLAG_NAMES,
   MONITORING_FLAGS,
   mapLimits,
-  type TaskKind,
 } from './terms.ts'
-
-/** The terms that a user narrows or declines. Omitted fields stay unchanged. */
-export interface ConsentChoices extends Partial<ConsentLimitValues & Omit<ConsentTerms, 'permissions'>> {
-  readonly kinds?: readonly TaskKind[]
-  readonly resourceMonitoring?: boolean
-}
 
 /** Every granted consent pauses tasks for the user and keeps an audit log, even if the manifest or an earlier token does not. */
 const PROTECTIONS = { userActivityYield: true, auditLogging: true } as const
@@ -29,8 +22,6 @@ export function intersectTerms(asked: ConsentTerms, chosen: ConsentChoices): Con
   const { tasks, monitoring } = asked.permissions
   const limits = flattenLimits(asked.permissions)
   const least = (own: number, choice: number | undefined): number => Math.min(own, choice ?? own)
-  const common = <T>(own: readonly T[], choice: readonly T[] | undefined): readonly T[] =>
-    choice === undefined ? own : own.filter((item) => choice.includes(item))
   const kinds = common(tasks.kinds, chosen.kinds)
   const purposes = common(asked.purposes, chosen.purposes)
   if (kinds.length === 0 || purposes.length === 0) throw allDeclined('refuse')
@@ -69,6 +60,30 @@ export function applyChoicesToTerms(terms: ConsentTerms, chosen: ConsentChoices)
     lifetime: chosen.lifetime ?? terms.lifetime,
     maxRenewals: chosen.maxRenewals ?? terms.maxRenewals,
   }
+}
+
+/** The fewest choices that keep the requested terms within `allowed`. */
+export function listLoweredTerms(asked: ConsentTerms, allowed: ConsentTerms): ConsentChoices {
+  const wider = diffTerms(allowed, asked).flatMap(({ field, effect }) => (effect === 'wider' ? field : []))
+  const { permissions, lifetime, maxRenewals } = allowed
+  const limits = flattenLimits(permissions)
+  const choices: [field: string, choice: ConsentChoices][] = [
+    ...LIMIT_NAMES.map((name): [string, ConsentChoices] => [
+      CONSENT_LIMIT_DEFINITIONS[name].claim,
+      { [name]: limits[name] },
+    ]),
+    ['kinds', { kinds: common(asked.permissions.tasks.kinds, permissions.tasks.kinds) }],
+    [MONITORING_FLAGS.resourceMonitoring.claim, { resourceMonitoring: false }],
+    ['purpose', { purposes: common(asked.purposes, allowed.purposes) }],
+    ['data', { data: common(asked.data, allowed.data) }],
+    ['lifetime_ms', { lifetime }],
+    ['max_renewals', { maxRenewals }],
+  ]
+  return Object.assign({}, ...choices.flatMap(([field, choice]) => (wider.includes(field) ? choice : [])))
+}
+
+function common<T>(own: readonly T[], choice: readonly T[] | undefined): readonly T[] {
+  return choice === undefined ? own : own.filter((item) => choice.includes(item))
 }
 
 function allDeclined(remedy: 'refuse' | 'revoke'): Error {

@@ -131,6 +131,17 @@ export const INVITATION_LIFETIME_MS: Milliseconds = 90 * 24 * 3600_000
 export const OFFER_LIFETIME_MS: Milliseconds = 24 * 3600_000
 export const OFFER_VALIDITY_MS: Milliseconds = 7 * 24 * 3600_000
 
+/** The duration and renewals of a trial. */
+export const TRIAL_TERMS = { lifetime: 600_000, maxRenewals: 0 } as const
+
+type Period = Pick<ConsentTerms, 'lifetime' | 'maxRenewals'>
+
+/** Whether `terms` shorten the requested ones to a trial. */
+export function isTrial(terms: Period, asked: Period): boolean {
+  const { lifetime, maxRenewals } = TRIAL_TERMS
+  return terms.lifetime === lifetime && terms.maxRenewals === maxRenewals && asked.lifetime > lifetime
+}
+
 /**
  * The monitoring flags of a consent. A flag marked `protection` is always on, even if the manifest or an older token omits
  * it. The user can decline a flag marked `permission`.
@@ -168,6 +179,12 @@ export interface ConsentTerms {
   /** Duration, counted from the grant and again from each renewal. */
   readonly lifetime: Milliseconds
   readonly maxRenewals: number
+}
+
+/** The terms that a user narrows or declines. Omitted fields stay unchanged. */
+export interface ConsentChoices extends Partial<ConsentLimitValues & Omit<ConsentTerms, 'permissions'>> {
+  readonly kinds?: readonly TaskKind[]
+  readonly resourceMonitoring?: boolean
 }
 
 /** Builds an object with one value for each limit. */

@@ -223,25 +223,34 @@ describe('consent registry', () => {
     expect(acts).toEqual(['invited done', 'reviewed done', 'refused done', 'granted refused'])
   })
 
-  it('CON-3 does not reopen a refused manifest, but accepts a newly signed one', () => {
-    const { registry, database } = setUp()
+  it('CON-3 opens a refused manifest again as a new invitation', () => {
+    const { registry } = setUp()
+    const text = manifestOf()
+    registry.refuse(registry.invite(text).id, 'by mistake')
+    registry.invite(text)
+    expect(registry.list().map(({ phase }) => phase)).toEqual(['refused', 'invited'])
+  })
+
+  it('CON-7 records once that the terms were shown, however often the user changes them', () => {
+    const { registry } = setUp()
+    const { id } = registry.invite(manifestOf())
+    for (const ramMbMax of [32, 16, 8]) registry.review(id, { ramMbMax }, 'contained')
+    expect(registry.history.entries(id).map(({ act }) => act)).toEqual(['invited', 'reviewed'])
+  })
+
+  it('CON-6 infers the choices of a consent that was stored without them', async () => {
+    const { registry, database, clock } = setUp()
     const text = manifestOf()
     const { id } = registry.invite(text)
-    registry.refuse(id, 'not now')
-    const again = testRegistry(nodeIdentity.id, {
-      clock: new VirtualTime(),
-      volunteer,
-      database,
-    }).registry
-    for (const here of [registry, again]) {
-      expect(thrownErrorCode(() => here.invite(text))).toBe('consent/refused')
-      expect(() => here.invite(text)).toThrow(new RegExp(`${id}.*sign a new one`))
-    }
-    expect(registry.list()).toHaveLength(1)
-    expect(registry.invite(manifestOf()).phase).toBe('invited')
-    const proposed = registry.propose(requester.id, SAMPLE_CONSENT_TERMS)
-    registry.refuse(proposed.id, 'not now')
-    expect(registry.propose(requester.id, SAMPLE_CONSENT_TERMS).id).not.toBe(proposed.id)
+    const choices = { ramMbMax: 32, lifetime: 60_000, maxRenewals: 2 }
+    const { terms, textDigest } = registry.review(id, choices, 'contained')
+    registry.renew(registry.grant(id, textDigest).id)
+    await clock.advance(120_000)
+    registry.sweep()
+    registry.revoke(registry.reinstate(id).id, 'enough')
+    database.exec("UPDATE lives SET state = json_remove(state, '$.decision')")
+    const later = testRegistry(nodeIdentity.id, { clock, volunteer, database }).registry
+    expect(later.review(later.invite(text).id, {}, 'contained')).toMatchObject({ terms, differences: [] })
   })
 
   it('CON-3 reopens an invitation that was evicted because too many were open', () => {

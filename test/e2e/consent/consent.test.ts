@@ -64,8 +64,11 @@ describe('askee consent', () => {
     })
     const id = granted.id as string
 
-    const wider = await runAskeeInReusedProcess(['consent', 'grant', '--manifest', file, ...data])
-    expect(wider.stderr).toContain('MORE than you allow now: ram_mb_max: 128 → 512')
+    const same = await consent('grant', '--manifest', file)
+    expect(same.stderr).toContain(`Hash of these terms: ${hash}`)
+    expect(same.stderr).toContain('as you last chose: --cpu-percent 10 --ram-mb 128.')
+    const wider = await consent('grant', '--manifest', file, '--ram-mb', '512')
+    expect(wider.stderr).toContain('MORE than you last chose: ram_mb_max: 128 → 512')
     expect(wider.stderr).toContain('These terms replace what you allow this project now.')
     expect(await json('show', id.slice(0, 8))).toMatchObject({
       id,

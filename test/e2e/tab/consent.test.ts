@@ -123,6 +123,31 @@ describe.skipIf(!isChromiumInstalled)('a tab', { timeout: 400_000 }, () => {
     await page.getByRole('button', { name: 'Help in this tab' }).waitFor()
   })
 
+  it('CON-6 starts from the processors that the visitor last chose, and marks more as a change', async () => {
+    const page = await (await publish()).open()
+    const manyProcessors = "Object.defineProperty(navigator, 'hardwareConcurrency', { value: 8 })"
+    await page.route('**/tab-node.js', async (route) =>
+      route.fulfill({
+        contentType: 'text/javascript',
+        body: `${manyProcessors};${await (await route.fetch()).text()}`,
+      }),
+    )
+    await page.addInitScript(manyProcessors)
+    await page.reload()
+    await press(page, 'Help in this tab')
+    expect(await page.textContent('#processors option:checked')).not.toBe('1 of 8')
+    await page.selectOption('#processors', { label: '1 of 8' })
+    await press(page, 'Agree and start')
+    await waitForHeadline(page, 'Waiting for work')
+    await stopAndErase(page)
+    await press(page, 'Help again')
+    await press(page, 'Help in this tab')
+    expect(await page.textContent('#processors option:checked')).toBe('1 of 8')
+    await page.selectOption('#processors', { label: '2 of 8' })
+    await page.getByText(/They may do more.*1 → 2/).waitFor()
+    await saveScreenshot(page, 'tab-wider')
+  })
+
   it('DIS-6 works on battery only while its switch is on', async () => {
     const page = await (await publish()).open()
     await page.addInitScript(

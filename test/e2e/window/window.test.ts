@@ -214,7 +214,7 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     const page = await openDashboardPage(volunteer, browser, `join/${encodeURIComponent(wider.link)}`)
     const row = await page.waitForSelector('tr:has-text("They may do more")')
     expect(await row.textContent()).toMatch(/Memory.*2 GB.*4 GB/)
-    await page.waitForSelector('text=Your earlier consent also stays in force until you end it.')
+    await page.waitForSelector('text=Agreeing replaces your earlier consent.')
     expect(await findAccessibilityViolations(page)).toEqual([])
     await saveScreenshot(page, 'changes')
     expect((await volunteer.client.consent(first)).limits.ramMbMax).toBe(2048)

@@ -7,8 +7,48 @@ import { Section } from './basics.tsx'
 
 type Difference = NonNullable<ConsentPreviewView['differences']>[number]
 
-/** A table of the terms in which an invitation differs from the consent that is currently in force. */
-export function TermDifferencesTable({ of }: { of: readonly Difference[] }): JSX.Element {
+/** How the reviewed terms relate to the user's earlier consents and choices. */
+export function EarlierConsent(props: {
+  review: ConsentPreviewView
+  /** Whether the user has changed no term on this screen. */
+  isUntouched: boolean
+  isCompact?: boolean
+}): JSX.Element {
+  const { differences, replaces = [], remains = [], lowered = {} } = props.review
+  const Differences = props.isCompact ? WiderTerms : TermDifferencesTable
+  const text = messages.review
+  const notes = [
+    props.isUntouched && Object.keys(lowered).length > 0 && text.remembered,
+    replaces.length > 0 ? text.replaces : remains.length > 0 && text.beside,
+  ].filter(Boolean)
+  return (
+    <>
+      {notes.length > 0 && <p class="quiet">{notes.join(' ')}</p>}
+      {differences !== null && differences.length > 0 && <Differences of={differences} />}
+    </>
+  )
+}
+
+/** One sentence with the terms that are wider than the user last chose, for screens that show the purpose anyway. */
+export function WiderTerms(props: {
+  of: readonly Difference[]
+  /** Further changes, formatted. */
+  others?: readonly string[]
+}): JSX.Element | null {
+  const changes = props.of
+    .filter(({ field, effect }) => effect === 'wider' && field !== 'purpose')
+    .map(({ field, before, after }) => `${nameOf(field)} ${shown(field, before)} → ${shown(field, after)}`)
+    .concat(props.others ?? [])
+  if (changes.length === 0) return null
+  return (
+    <p role="status">
+      <b>{messages.review.wider}</b> · {changes.join(' · ')}
+    </p>
+  )
+}
+
+/** A table of the terms in which an invitation differs from what the user last chose. */
+function TermDifferencesTable({ of }: { of: readonly Difference[] }): JSX.Element {
   const text = messages.review
   return (
     <Section title={text.changes}>
@@ -36,7 +76,6 @@ export function TermDifferencesTable({ of }: { of: readonly Difference[] }): JSX
           ))}
         </tbody>
       </table>
-      <p class="quiet">{text.beside}</p>
     </Section>
   )
 }

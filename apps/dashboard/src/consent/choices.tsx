@@ -8,14 +8,18 @@ import type { Manifest } from '../invitation/manifest.ts'
 
 interface Chosen {
   readonly manifest: Manifest
-  readonly choices: VolunteerChoices
+  /** What the volunteer last chose for this project. */
+  readonly earlier: VolunteerChoices
+  /** What the volunteer has changed on this screen. */
+  readonly picked: VolunteerChoices
   readonly choose: (next: VolunteerChoices) => void
 }
 
 /** The controls with which a volunteer allows less than an invitation asks for. */
 export function ConsentChoices(props: Chosen): JSX.Element {
-  const { manifest, choices, choose } = props
-  const others = manifest.data.filter((category) => category !== 'personal')
+  const { manifest, earlier, picked, choose } = props
+  const choices = { ...earlier, ...picked }
+  const others = (earlier.data ?? manifest.data).filter((category) => category !== 'personal')
   return (
     <div>
       <Limits {...props} />
@@ -37,13 +41,13 @@ export function ConsentChoices(props: Chosen): JSX.Element {
   )
 }
 
-function Limits({ manifest, choices, choose }: Chosen): JSX.Element {
-  const [limits] = useState(() => listLimitChoices(manifest, Date.now()))
+function Limits({ manifest, earlier, picked, choose }: Chosen): JSX.Element {
+  const [limits] = useState(() => listLimitChoices(manifest, earlier, Date.now()))
   return (
     <ul class="rows limits">
       {limits.map(({ field, name, note, options }) => {
         const [asked] = options
-        const value = (choices[field] as number | undefined) ?? asked?.[0] ?? 0
+        const value = ((picked[field] ?? earlier[field]) as number | undefined) ?? asked?.[0] ?? 0
         const isLess = asked !== undefined && value !== asked[0]
         return (
           <li key={field} class={options.length > 1 ? 'pick' : ''}>

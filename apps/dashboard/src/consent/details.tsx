@@ -1,4 +1,9 @@
-import type { ConsentHistoryEntryView, ConsentWithUsageView, RevocationResultView } from '@askee/client'
+import {
+  type ConsentHistoryEntryView,
+  type ConsentWithUsageView,
+  isReplacementReason,
+  type RevocationResultView,
+} from '@askee/client'
 import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
 import { getRevocationResult, revokeConsent } from '../agent/revocations.ts'
@@ -6,6 +11,7 @@ import { ActionButton, ProofButton, useActionRunner } from '../components/action
 import { ErrorAlert, Headline, ListRow, ListSection, Section } from '../components/basics.tsx'
 import { count, delay, lookUp, messages, moment, requesterName } from '../i18n/index.ts'
 import { formatLimit, visibleLimitNames } from '../invitation/choices.ts'
+import { navigateTo } from '../routes.ts'
 import { CreditNameForm } from './credit-name.tsx'
 import { Farewell } from './farewell.tsx'
 
@@ -39,6 +45,15 @@ export function ConsentDetails(props: { consent: ConsentWithUsageView; reload: (
               act={(agent) => agent.renew(consent.id, {}).then(reload)}
             />
           )}
+        </div>
+      )}
+      {consent.phase === 'refused' && (
+        <div class="acts">
+          <ActionButton
+            text={messages.review.reopen}
+            actions={act}
+            act={async (agent) => navigateTo('consent', (await agent.reopenInvitation(consent.id)).id)}
+          />
         </div>
       )}
       <ErrorAlert error={act.error} />
@@ -86,6 +101,15 @@ function Limits({ consent }: { consent: ConsentWithUsageView }): JSX.Element {
   )
 }
 
+/** The translated name of an event in a consent's history. */
+export function describeConsentEvent(
+  act: string,
+  content: ConsentHistoryEntryView['content'] | null,
+): string | undefined {
+  const isReplaced = act === 'revoked' && isReplacementReason(content?.reason)
+  return isReplaced ? messages.review.replaced : lookUp(messages.consents.acts, act)
+}
+
 /** Lists what happened, newest first. Consecutive tasks share one row, which has the proof of the newest. */
 function History({ entries }: { entries: readonly ConsentHistoryEntryView[] }): JSX.Element {
   const act = useActionRunner()
@@ -96,11 +120,11 @@ function History({ entries }: { entries: readonly ConsentHistoryEntryView[] }): 
   return (
     <Section title={text.history}>
       <ul class="rows">
-        {rows.map(({ sequence, at, act: what, receipt }) => (
+        {rows.map(({ sequence, at, act: what, content, receipt }) => (
           <ListRow
             key={sequence}
             name={moment(at)}
-            note={lookUp(text.acts, what) ?? what}
+            note={describeConsentEvent(what, content) ?? what}
             value={receipt !== null && <ProofButton index={receipt.index} actions={act} />}
           />
         ))}

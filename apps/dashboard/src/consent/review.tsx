@@ -10,7 +10,8 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { getControlClient, useAgentQuery, useStatus } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert } from '../components/basics.tsx'
-import { TermDifferencesTable } from '../components/differences.tsx'
+import { Button } from '../components/controls.tsx'
+import { EarlierConsent } from '../components/differences.tsx'
 import { StayAwakeRow } from '../components/stay-awake.tsx'
 import { TranslationNote } from '../components/translation-note.tsx'
 import { messages } from '../i18n/index.ts'
@@ -40,7 +41,7 @@ export function InvitationConsentForm(props: {
   const { id, manifest, isPractice } = props
   const text = messages.review
   const [choices, setChoices] = useState<VolunteerChoices>({})
-  const { review, error, latest } = useReview(id, choices)
+  const { review, earlier, error, latest } = useReview(id, choices)
   const tier = useStatus().value?.executor.tier
   const act = useActionRunner()
   const isClickable = useClickGuard()
@@ -49,12 +50,11 @@ export function InvitationConsentForm(props: {
   const rules = useAgentQuery((agent) => agent.rules()).value?.rules
   const [stayAwake, setStayAwake] = useState<boolean>()
   const choose = (next: VolunteerChoices): void => setChoices({ ...choices, ...next })
+  const leave = (): void => navigateTo(isPractice ? 'practice' : 'now')
   const agree = async (agent: ControlClient, isTrial: boolean): Promise<void> => {
     try {
       const shown = await latest()
-      const { textDigest } = isTrial
-        ? await reviewAgain(agent, shown, { ...choices, ...TRIAL_CHOICES })
-        : shown
+      const { textDigest } = isTrial ? await reviewAgain(agent, shown, choices, true) : shown
       await battery.apply()
       await (isTrial ? agent.startTrial(id, textDigest) : agent.agree(id, textDigest))
     } catch (error) {
@@ -63,11 +63,11 @@ export function InvitationConsentForm(props: {
     }
     if (stayAwake !== undefined) await agent.setRules({ stayAwake })
     await login.apply()
-    navigateTo(isPractice ? 'practice' : 'now')
+    leave()
   }
   const decline = async (agent: ControlClient): Promise<void> => {
     await agent.refuseConsent(id, DECLINED)
-    navigateTo(isPractice ? 'practice' : 'now')
+    leave()
   }
   const hasTerms = review !== undefined && tier !== undefined
   const agreeing = { actions: act, disabled: !isClickable || !hasTerms || act.busy }
@@ -82,17 +82,13 @@ export function InvitationConsentForm(props: {
         isConfirmed={review?.domainConfirmed === true}
         onAsked={() => choose({})}
       />
-      {review?.differences != null && <p class="quiet">{text.replaces}</p>}
-      {review?.differences != null && review.differences.length > 0 && (
-        <TermDifferencesTable of={review.differences} />
-      )}
+      {review && <EarlierConsent review={review} isUntouched={Object.keys(choices).length === 0} />}
       <section id="terms" aria-labelledby="terms-title" aria-live="polite">
         <h2 id="terms-title">{text.nothing}</h2>
         {hasTerms ? (
           <EssentialTerms
             manifest={manifest}
             review={review}
-            choices={choices}
             isPractice={isPractice}
             isContained={tier === 'contained'}
           />
@@ -105,9 +101,9 @@ export function InvitationConsentForm(props: {
         {login.row !== null && <li>{login.row}</li>}
         <StayAwakeRow checked={stayAwake ?? rules?.stayAwake ?? false} onChange={setStayAwake} />
       </ul>
-      <details>
+      <details open={Object.keys(earlier ?? {}).length > 0}>
         <summary>{text.less}</summary>
-        <ConsentChoices manifest={manifest} choices={choices} choose={choose} />
+        {earlier && <ConsentChoices manifest={manifest} earlier={earlier} picked={choices} choose={choose} />}
       </details>
       <details>
         <summary>{text.terms}</summary>
@@ -140,6 +136,7 @@ export function InvitationConsentForm(props: {
             )}
           </>
         )}
+        {!isPractice && <Button text={text.notNow} onClick={leave} />}
       </div>
     </>
   )
@@ -157,13 +154,19 @@ function useClickGuard(): boolean {
 
 /**
  * Fetches the consent text for the limits that the user has chosen. `latest()` waits for the text that matches the
- * user's most recent choices.
+ * user's most recent choices. `earlier` has the terms that were lowered before the user changed any.
  */
 function useReview(
   id: string,
   choices: VolunteerChoices,
-): { review?: ConsentPreviewView; error?: unknown; latest(): Promise<ConsentPreviewView> } {
+): {
+  review?: ConsentPreviewView
+  earlier: VolunteerChoices | undefined
+  error?: unknown
+  latest(): Promise<ConsentPreviewView>
+} {
   const [answer, setAnswer] = useState<{ review?: ConsentPreviewView; error?: unknown }>({})
+  const [earlier, setEarlier] = useState<VolunteerChoices>()
   const newest = useRef<Promise<ConsentPreviewView> | undefined>(undefined)
   // A layout effect runs before the next click. A normal effect could let the user agree to the previous choices.
   useLayoutEffect(() => {
@@ -174,9 +177,12 @@ function useReview(
     newest.current = asked
     const isNewest = (): boolean => newest.current === asked
     asked.then(
-      (review) => isNewest() && setAnswer({ review }),
+      (review) => {
+        setEarlier((first) => first ?? review.lowered ?? {})
+        if (isNewest()) setAnswer({ review })
+      },
       (error: unknown) => isNewest() && setAnswer({ error }),
     )
   }, [id, choices])
-  return { ...answer, latest: () => newest.current ?? getControlClient().review(id, choices) }
+  return { ...answer, earlier, latest: () => newest.current ?? getControlClient().review(id, choices) }
 }

@@ -35,16 +35,21 @@ export function visibleLimitNames(limits: ConsentLimitValues): LimitName[] {
   return LIMIT_NAMES.filter((name) => name !== 'minReputation' || limits[name] > 0)
 }
 
-/** Lists an invitation's limits with the options for each. */
-export function listLimitChoices(manifest: Manifest, now: number): LimitChoice[] {
+/** Lists an invitation's limits with the options for each, which include the values in `earlier`. */
+export function listLimitChoices(manifest: Manifest, earlier: VolunteerChoices, now: number): LimitChoice[] {
   const asked = requestedLimits(manifest)
   const { until, untilNote, renewals, renewalsNote, none, times } = messages.review
-  const less = (most: number, steps: readonly number[]) => [most, ...steps.filter((step) => step < most)]
-  const lifetimes = less(manifest.lifetime_s * 1000, [90 * DAY, 30 * DAY, 7 * DAY, DAY, HOUR])
+  const less = (most: number, steps: readonly number[], own = most): number[] =>
+    [...new Set([most, own, ...steps])].filter((step) => step <= most).sort((a, b) => b - a)
+  const lifetimes = less(
+    manifest.lifetime_s * 1000,
+    [90 * DAY, 30 * DAY, 7 * DAY, DAY, HOUR],
+    earlier.lifetimeMs,
+  )
   return [
     ...visibleLimitNames(asked).map((field): LimitChoice => {
       const { steps, show } = CHOICES[field]
-      const values = less(asked[field], steps)
+      const values = less(asked[field], steps, earlier[field])
       return { field, ...messages.limits[field], options: values.map((one) => [one, show(one)] as const) }
     }),
     {
@@ -57,7 +62,10 @@ export function listLimitChoices(manifest: Manifest, now: number): LimitChoice[]
       field: 'maxRenewals',
       name: renewals,
       note: renewalsNote,
-      options: less(manifest.max_renewals, [1, 0]).map((value) => [value, value === 0 ? none : times(value)]),
+      options: less(manifest.max_renewals, [1, 0], earlier.maxRenewals).map((value) => [
+        value,
+        value === 0 ? none : times(value),
+      ]),
     },
   ]
 }

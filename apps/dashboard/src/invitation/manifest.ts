@@ -1,4 +1,3 @@
-import type { ConsentWithUsageView } from '@askee/client'
 import {
   CONSENT_LIMIT_DEFINITIONS,
   type ConsentLimitValues,
@@ -53,18 +52,6 @@ export type Manifest = z.output<typeof manifestSchema>
 export function requestedLimits({ resources, tasks }: Manifest): ConsentLimitValues {
   const all = { ...resources, ...tasks } as Record<string, unknown>
   return mapLimits((name) => Number(all[CONSENT_LIMIT_DEFINITIONS[name].claim]))
-}
-
-/** Lowers what a manifest asks for to what the user had allowed on a lost computer. */
-export function withRestoredLimits(manifest: Manifest, restored: ConsentWithUsageView['restored']): Manifest {
-  if (restored === undefined) return manifest
-  const kinds = manifest.tasks.kinds.filter((kind) => restored.kinds.includes(kind))
-  const parts = { resources: { ...manifest.resources }, tasks: { ...manifest.tasks, kinds } }
-  for (const name of LIMIT_NAMES) {
-    const { part, claim } = CONSENT_LIMIT_DEFINITIONS[name]
-    Object.assign(parts[part], { [claim]: restored.limits[name] })
-  }
-  return { ...manifest, ...parts } as Manifest
 }
 
 /**

@@ -4,7 +4,7 @@ import { useAgentQuery, useConnection } from '../agent/connection.ts'
 import { Headline, Loading } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
 import { practiceMessages } from '../i18n/practice.ts'
-import { type Manifest, verifyAndParseManifest, withRestoredLimits } from '../invitation/manifest.ts'
+import { type Manifest, verifyAndParseManifest } from '../invitation/manifest.ts'
 import { PromptOutcome } from './outcome.tsx'
 import { useProjectFace } from './project.tsx'
 import { PromptReview } from './review.tsx'
@@ -49,7 +49,7 @@ function ConsentStep({ id }: { id: string }): JSX.Element {
   return (
     <PromptReview
       id={consent.id}
-      manifest={withRestoredLimits(checked.manifest, consent.restored)}
+      manifest={checked.manifest}
       face={face}
       isPractice={consent.isPractice === true}
       onGranted={reload}

@@ -1,17 +1,26 @@
-import type { ConsentPreviewView, ControlClient, VolunteerChoices } from '@askee/client'
+import {
+  type ConsentPreviewView,
+  type ControlClient,
+  TRIAL_CHOICES,
+  type VolunteerChoices,
+} from '@askee/client'
 import { AskeeError } from '@askee/core'
 
 /**
- * Reviews the terms on screen with other limits.
- * @throws AskeeError `consent/text` if another link to the invitation has named a different STUN server since they were shown
+ * Reviews the terms on screen again, because another window may have reviewed other limits since.
+ * @throws AskeeError `consent/text` if the user's last choice or the invitation's STUN server has changed since they were shown
  */
 export async function reviewAgain(
   agent: Pick<ControlClient, 'review'>,
   shown: ConsentPreviewView,
   choices: VolunteerChoices,
+  isTrial = false,
 ): Promise<ConsentPreviewView> {
-  const review = await agent.review(shown.id, choices)
-  if (review.intermediaries.stun !== shown.intermediaries.stun)
+  const full = await agent.review(shown.id, choices)
+  // A trial continues with the duration of the review before it.
+  const review = isTrial ? await agent.review(shown.id, { ...choices, ...TRIAL_CHOICES }) : full
+  const isChanged = JSON.stringify(full.lowered) !== JSON.stringify(shown.lowered)
+  if (isChanged || review.intermediaries.stun !== shown.intermediaries.stun)
     throw new AskeeError(
       'consent/text',
       'The terms have changed. Close this window, and open the invitation again.',

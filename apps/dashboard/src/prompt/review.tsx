@@ -4,6 +4,8 @@ import { useEffect, useState } from 'preact/hooks'
 import { getControlClient, useStatus } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Icon, Loading } from '../components/basics.tsx'
+import { Button } from '../components/controls.tsx'
+import { EarlierConsent } from '../components/differences.tsx'
 import { TranslationNote } from '../components/translation-note.tsx'
 import { lookUpWebsite } from '../consent/domain-lookup.ts'
 import { messages } from '../i18n/index.ts'
@@ -49,8 +51,7 @@ export function PromptReview(props: {
   const agree = async (agent: ControlClient, isTrial: boolean): Promise<void> => {
     await login.apply()
     await battery.apply()
-    // Reviewed again, because the main window may have reviewed other limits since.
-    const { textDigest } = await reviewAgain(agent, review, isTrial ? TRIAL_CHOICES : {})
+    const { textDigest } = await reviewAgain(agent, review, {}, isTrial)
     await (isTrial ? agent.startTrial(id, textDigest) : agent.agree(id, textDigest))
     return isPractice ? leavePrompt('practice') : onGranted()
   }
@@ -92,6 +93,7 @@ export function PromptReview(props: {
           />
         )}
       </p>
+      <EarlierConsent review={review} isUntouched isCompact />
       <EssentialTerms
         isPractice={isPractice}
         manifest={manifest}
@@ -105,13 +107,16 @@ export function PromptReview(props: {
         {battery.row}
         <ActionButton class="button" text={text.decline} actions={actions} act={decline} />
         <ActionButton class="button" text={text.agree} {...agreeing} act={(agent) => agree(agent, false)} />
+        <footer>
+          <WindowLink text={text.allTerms} screen={`consent/${id}`} />
+          {lifetime * 1000 > TRIAL_CHOICES.lifetimeMs && (
+            <ActionButton class="link" text={text.try} {...agreeing} act={(agent) => agree(agent, true)} />
+          )}
+          {!isPractice && (
+            <Button class="link" text={messages.review.notNow} onClick={() => window.close()} />
+          )}
+        </footer>
       </div>
-      <footer>
-        <WindowLink text={text.allTerms} screen={`consent/${id}`} />
-        {lifetime * 1000 > TRIAL_CHOICES.lifetimeMs && (
-          <ActionButton class="link" text={text.try} {...agreeing} act={(agent) => agree(agent, true)} />
-        )}
-      </footer>
     </>
   )
 }

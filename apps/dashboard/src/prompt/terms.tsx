@@ -1,4 +1,4 @@
-import type { ConsentPreviewView, VolunteerChoices } from '@askee/client'
+import type { ConsentPreviewView } from '@askee/client'
 import type { ComponentChildren, JSX } from 'preact'
 import { ShareBar } from '../components/share-bar.tsx'
 import { count, megabytes, messages, span } from '../i18n/index.ts'
@@ -20,17 +20,16 @@ const SIGNS = {
 export function EssentialTerms(props: {
   manifest: Manifest
   review: ConsentPreviewView
-  /** The limits that the user has lowered. */
-  choices?: VolunteerChoices
   /** Whether the operating system isolates tasks on this computer. */
   isContained: boolean
   /** The practice project has no network beyond this computer. */
   isPractice: boolean
 }): JSX.Element {
-  const { manifest, review, choices = {}, isContained, isPractice } = props
+  const { manifest, review, isContained, isPractice } = props
+  const { lowered = {} } = review
   const text = messages.prompt.terms
   const asked = requestedLimits(manifest)
-  const limit = (name: keyof typeof asked): number => Math.min(choices[name] ?? asked[name], asked[name])
+  const limit = (name: keyof typeof asked): number => lowered[name] ?? asked[name]
   const { relays, stun } = review.intermediaries
   const servers = stun === undefined ? relays : [...relays, stun]
   const { processors } = review
@@ -47,13 +46,13 @@ export function EssentialTerms(props: {
           network: count(limit('bandwidthMbpsMax')),
         })}
       </Term>
-      <Term sign="clock">{text.duration(span(choices.lifetimeMs ?? manifest.lifetime_s * 1000))}</Term>
+      <Term sign="clock">{text.duration(span(lowered.lifetimeMs ?? manifest.lifetime_s * 1000))}</Term>
       {isContained ? (
         <Term sign="lock">{text.contained}</Term>
       ) : (
         <Term sign="warning">{text.notContained}</Term>
       )}
-      {(choices.data ?? manifest.data).includes('personal') && <Term sign="warning">{text.personal}</Term>}
+      {(lowered.data ?? manifest.data).includes('personal') && <Term sign="warning">{text.personal}</Term>}
       <Term sign="eye">{isPractice ? text.othersInPractice : text.others}</Term>
       {servers.length > 0 && <Term sign="arrows">{text.servers(servers.join(', '))}</Term>}
       {!isPractice && <Term sign="note">{text.notes}</Term>}

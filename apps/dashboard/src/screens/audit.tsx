@@ -1,18 +1,19 @@
-import type { AuditVerificationView } from '@askee/client'
+import type { AuditEntryView, AuditVerificationView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { useAgentQuery, useStatus } from '../agent/connection.ts'
 import { ActionButton, ProofButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Loading, RawError, Section } from '../components/basics.tsx'
 import { Button } from '../components/controls.tsx'
-import { lookUp, messages, moment, requesterName } from '../i18n/index.ts'
+import { describeConsentEvent } from '../consent/details.tsx'
+import { messages, moment, requesterName } from '../i18n/index.ts'
 
 const PAGE = 50
 
 /** Returns the translated name of an audit action. Rare actions have none, and are shown as they appear in the log. */
-function nameOf(action: string): string | undefined {
+function nameOf(action: string, content: AuditEntryView['content']): string | undefined {
   return action.startsWith('consent.')
-    ? lookUp(messages.consents.acts, action.slice('consent.'.length))
+    ? describeConsentEvent(action.slice('consent.'.length), content)
     : messages.audit.actions[action]
 }
 
@@ -60,19 +61,21 @@ export function AuditScreen(): JSX.Element {
             </tr>
           </thead>
           <tbody>
-            {[...(page.value?.entries ?? [])].reverse().map(({ index, at, action, outcome, subject }) => (
-              <tr key={index}>
-                <td>{moment(at)}</td>
-                <th scope="row">
-                  {nameOf(action) ?? <code>{action}</code>}
-                  {outcome !== 'done' && <b> ({text.outcomes[outcome]})</b>}
-                </th>
-                <td>{projects.get(subject)}</td>
-                <td class="number">
-                  <ProofButton index={index} actions={act} />
-                </td>
-              </tr>
-            ))}
+            {[...(page.value?.entries ?? [])]
+              .reverse()
+              .map(({ index, at, action, outcome, subject, content }) => (
+                <tr key={index}>
+                  <td>{moment(at)}</td>
+                  <th scope="row">
+                    {nameOf(action, content) ?? <code>{action}</code>}
+                    {outcome !== 'done' && <b> ({text.outcomes[outcome]})</b>}
+                  </th>
+                  <td>{projects.get(subject)}</td>
+                  <td class="number">
+                    <ProofButton index={index} actions={act} />
+                  </td>
+                </tr>
+              ))}
           </tbody>
         </table>
         {older !== null && (

@@ -8,7 +8,7 @@ import { LinkButton } from '../components/controls.tsx'
 import { ConsentDetails } from '../consent/details.tsx'
 import { InvitationConsentForm } from '../consent/review.tsx'
 import { messages } from '../i18n/index.ts'
-import { type Manifest, verifyAndParseManifest, withRestoredLimits } from '../invitation/manifest.ts'
+import { type Manifest, verifyAndParseManifest } from '../invitation/manifest.ts'
 import { PracticeScreen } from './practice.tsx'
 
 /** Shows an invitation for the user to accept or decline, and the details of the consent once the user has answered. */
@@ -34,7 +34,7 @@ export function ConsentScreen({ id }: { id: string }): JSX.Element {
     <InvitationConsentForm
       id={consent.value.id}
       isPractice={consent.value.isPractice === true}
-      manifest={withRestoredLimits(manifest, consent.value.restored)}
+      manifest={manifest}
     />
   )
 }

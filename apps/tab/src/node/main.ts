@@ -5,7 +5,7 @@ import { downloadAssets } from '../assets.ts'
 import { availableParallelism, totalmem } from '../polyfills/runtime.ts'
 import { type Device, maxProcessors, taskMemoryBytes } from './limits.ts'
 import { PORTS } from './ports.ts'
-import { describeTerms, TabVolunteer } from './volunteer.ts'
+import { compareTerms, describeTerms, TabVolunteer } from './volunteer.ts'
 
 const STATUS_PERIOD_MS = 500
 
@@ -28,6 +28,7 @@ async function handle(command: TabCommand): Promise<void> {
       return emit({
         type: 'terms',
         terms: describeTerms(command),
+        differences: compareTerms(command.earlier ?? command.manifest, command.manifest),
         taskMemoryBytes: Array.from({ length: maxProcessors(device) }, (_, i) =>
           taskMemoryBytes(device, i + 1),
         ),

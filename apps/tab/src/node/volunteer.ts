@@ -1,9 +1,11 @@
 import { publicSecretOf } from '@askee/compute-protocol/admission'
 import {
   type ConsentEntry,
+  diffTerms,
   digestOfConsentText,
   intersectTerms,
   renderConsentText,
+  type TermDifference,
   verifyConsentManifest,
 } from '@askee/consent'
 import { AskeeError, type Milliseconds } from '@askee/core'
@@ -30,6 +32,12 @@ export function describeTerms(invitation: Pick<TabAgreement, 'manifest' | 'isDom
   const { manifest } = verifyConsentManifest(invitation.manifest)
   const domain = invitation.isDomainConfirmed ? 'confirmed' : 'unconfirmed'
   return renderConsentText(manifest, intersectTerms(manifest.terms, {}), 'browser', 'held', domain)
+}
+
+/** Lists how the terms of two signed manifests differ. A tab lowers none of them. */
+export function compareTerms(before: string, after: string): TermDifference[] {
+  const termsOf = (signed: string) => verifyConsentManifest(signed).manifest.terms
+  return [...diffTerms(termsOf(before), termsOf(after))]
 }
 
 /** One visitor's help for one requester, from the agreement to its revocation. */

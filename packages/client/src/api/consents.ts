@@ -1,5 +1,6 @@
 import {
   CONSENT_LIMIT_DEFINITIONS,
+  type ConsentChoices,
   DATA_CATEGORIES,
   dataCategoriesSchema,
   MAX_PURPOSES,
@@ -8,6 +9,7 @@ import {
   mapMonitoringFlags,
   purposeSchema,
   TASK_KINDS,
+  TRIAL_TERMS,
   taskKindsSchema,
 } from '@askee/consent/terms'
 import { z } from 'zod'
@@ -44,7 +46,7 @@ export const manifestRequestSchema = consentTermsSchema.omit({ requester: true }
 })
 export type ManifestRequest = z.input<typeof manifestRequestSchema>
 
-/** A volunteer's restrictions of the terms that a requester asked for. An omitted field keeps the requested value. */
+/** A volunteer's restrictions of the terms that a requester asked for. An omitted field stays as last chosen, or else as requested. */
 export const volunteerChoicesSchema = z.strictObject({
   ...mapLimits((name) => CONSENT_LIMIT_DEFINITIONS[name].schema.optional()),
   kinds: taskKindsSchema.optional(),
@@ -56,8 +58,22 @@ export const volunteerChoicesSchema = z.strictObject({
 })
 export type VolunteerChoices = z.output<typeof volunteerChoicesSchema>
 
-/** The choices that turn an invitation into a trial. */
-export const TRIAL_CHOICES = { lifetimeMs: 10 * 60_000, maxRenewals: 0 } as const
+/** The choices that turn an invitation into a trial. It continues with the duration and renewals of the review before. */
+export const TRIAL_CHOICES = {
+  lifetimeMs: TRIAL_TERMS.lifetime,
+  maxRenewals: TRIAL_TERMS.maxRenewals,
+} as const
+
+/** Converts choices from the API's form to that of `@askee/consent`. Undefined fields are dropped, so that they count as unset. */
+export function toConsentChoices({ lifetimeMs: lifetime, ...others }: VolunteerChoices): ConsentChoices {
+  return Object.fromEntries(
+    Object.entries({ ...others, lifetime }).filter(([, value]) => value !== undefined),
+  )
+}
+
+export function toVolunteerChoices({ lifetime, ...others }: ConsentChoices): VolunteerChoices {
+  return { ...others, ...(lifetime !== undefined && { lifetimeMs: lifetime }) } as VolunteerChoices
+}
 
 export const invitationSchema = z.strictObject({ manifest: z.string().max(6144) })
 export const agreementSchema = z.strictObject({ textDigest: hexDigestSchema })
@@ -80,10 +96,14 @@ export const consentPreviewSchema = z.object({
   id: z.string(),
   text: z.string(),
   textDigest: hexDigestSchema,
-  /** How these terms differ from the requester's live consent, or null if the requester has no live consent. */
+  /** How these terms differ from those that the user last chose for the requester, or null if there are none. */
   differences: z.array(termDifferenceSchema).nullable(),
   /** The consents that end when these terms are agreed to. Only the review of an invitation has it. */
   replaces: z.array(z.string()).optional(),
+  /** The consents of the requester that stay in force beside these terms. */
+  remains: z.array(z.string()).optional(),
+  /** The terms that are lower than the invitation asks, by this request or by an earlier choice. */
+  lowered: z.object(volunteerChoicesSchema.shape).optional(),
   /** Whether the domain that the requester claims really lists the requester. Only a lookup within the last day counts. */
   domainConfirmed: z.boolean().default(false),
   /** This machine's CPUs, and how many of them these terms and the current rules allow together. */
@@ -143,10 +163,19 @@ export const consentWithUsageSchema = consentSchema.extend({
   storage: z.object({ usedBytes: z.number(), allowedBytes: z.number() }).nullable(),
   /** The signed manifest, while the invitation is unanswered. */
   manifest: z.string().nullable().default(null),
-  /** What the user had allowed on a lost computer. A restored invitation grants no more. */
+  /** What the user had allowed on a lost computer. */
   restored: consentSchema.pick({ limits: true, kinds: true }).optional(),
 })
 export type ConsentWithUsageView = z.output<typeof consentWithUsageSchema>
+
+/** The reason with which a consent ends when the user agrees to one that replaces it. */
+export function formatReplacementReason(successor: string): string {
+  return `consent ${successor} replaced it`
+}
+
+export function isReplacementReason(reason: unknown): boolean {
+  return typeof reason === 'string' && /^consent [0-9a-f]+ replaced it$/.test(reason)
+}
 
 export const consentHistoryEntrySchema = z.object({
   sequence: z.number().int(),
@@ -242,7 +271,7 @@ export const consentRoutes = {
     client: (send) => (manifest: string) => send({ body: { manifest } }),
   }),
   review: post('/v1/consents/:id/review', {
-    summary: 'The text to review, optionally with narrower terms',
+    summary: 'The text to review. Terms that the request omits stay as the user last chose them',
     body: volunteerChoicesSchema,
     response: consentPreviewSchema,
   }),
@@ -281,7 +310,7 @@ export const consentRoutes = {
     summary: 'Lets a consent expire without further reminders',
   }),
   refuseConsent: post('/v1/consents/:id/refuse', {
-    summary: 'Refuses an invitation for good',
+    summary: 'Declines an invitation until the user opens it again',
     body: requestWithReasonSchema,
     response: consentSchema,
     client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),

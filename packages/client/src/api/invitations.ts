@@ -171,7 +171,7 @@ export const invitationRoutes = {
   /**
    * Opens an invitation without granting consent. `link` may also be a domain that publishes an invitation.
    * @throws AskeeError `invitation/not-askee`, `invitation/damaged`, `invitation/version`, `invitation/forged`,
-   * `invitation/expired`, `invitation/unreachable`, `invitation/unknown`, `consent/refused`, `domain/*`
+   * `invitation/expired`, `invitation/unreachable`, `invitation/unknown`, `domain/*`
    */
   join: post('/v1/join', {
     summary: 'Opens an invitation by its link or code; it can then be reviewed and granted',

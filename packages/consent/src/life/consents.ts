@@ -1,8 +1,10 @@
 import { errorText, getOrInsert, type Logger, type NodeId, type Timestamp } from '@askee/core'
 import { consentError } from '../errors.ts'
+import { intersectTerms } from '../intersect.ts'
 import type { SignedConsent } from '../token/grant.ts'
 import { verifyTokenChain } from '../token/verify.ts'
 import type { ConsentHistory } from './history.ts'
+import { inferDecision } from './last-choice.ts'
 import type { ConsentClause } from './lines.ts'
 import { allowsWork } from './machine.ts'
 import { type ConsentManifest, verifyConsentManifest } from './manifest.ts'
@@ -83,7 +85,13 @@ export function loadConsents(
   logger: Logger,
 ): ConsentIndex {
   const consents = new ConsentIndex()
-  const revoked = new Set(history.entries().flatMap(({ act, consent }) => (act === 'revoked' ? consent : [])))
+  const events = history.entries()
+  const continues = new Map(
+    events.flatMap(({ consent, content }) =>
+      content.continues ? [[consent, String(content.continues)]] : [],
+    ),
+  )
+  const revoked = new Set(events.flatMap(({ act, consent }) => (act === 'revoked' ? consent : [])))
   const tokens = new Map(records.tokens().map((row) => [row.id, row]))
   for (const row of records.consents()) {
     const { id, state, text, changed } = row
@@ -92,6 +100,15 @@ export function loadConsents(
       consents.add(consent)
       const newest = tokens.get(getTokenIds(state)[0] ?? '')
       if (newest !== undefined) consent.newest = verifyStoredToken(newest, parties)
+      consent.decision ??= inferDecision(
+        state,
+        consent.manifest.terms,
+        consent.newest?.claims.notBefore ?? changed,
+        consents.ofToken(continues.get(id) ?? '')?.decision,
+      )
+      // Such terms may have been stored lowered, which the decision now does.
+      if ('asked' in state && state.asked.isRestored)
+        consent.state = { ...state, asked: { ...state.asked, terms: consent.manifest.terms } }
       const given = getGrantedTerms(state)
       if (revoked.has(id) && state.phase !== 'revoked' && given !== null) {
         consent.state = { phase: 'revoked', given, at: changed }
@@ -128,10 +145,13 @@ export function isLive({ newest, state }: Consent, now: Timestamp): boolean {
 
 /** Returns the public, read-only view of a consent. */
 export function toConsentEntry(consent: Consent, now: Timestamp): ConsentEntry {
-  const { state, newest, manifest, text, id, changed } = consent
+  const { state, newest, manifest, text, id, changed, decision } = consent
   const given = getGrantedTerms(state)
   const clauses = getClauses(consent)
-  const restored = 'asked' in state && state.asked.isRestored ? state.asked : undefined
+  const restored =
+    'asked' in state && decision !== undefined
+      ? { terms: intersectTerms(manifest.terms, decision.choices), until: state.asked.until }
+      : undefined
   const chosen = state.phase === 'reviewed' ? state.shown : (given ?? restored)
   return {
     id,
@@ -147,6 +167,7 @@ export function toConsentEntry(consent: Consent, now: Timestamp): ConsentEntry {
     changed,
     ...(restored && { restored }),
     clauses,
+    decision,
   }
 }
 

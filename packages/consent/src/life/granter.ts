@@ -3,17 +3,25 @@ import { consentError } from '../errors.ts'
 import {
   applyChoicesToTerms,
   assertTermsWithin,
-  type ConsentChoices,
   diffTerms,
   intersectTerms,
+  listLoweredTerms,
 } from '../intersect.ts'
-import type { ConsentTerms } from '../terms.ts'
+import type { ConsentChoices, ConsentTerms } from '../terms.ts'
 import { grantConsent, renewConsent } from '../token/grant.ts'
 import { type Consent, getGrantedTerms, getTokenIds, toConsentEntry } from './consents.ts'
 import type { EffectRunner, RegistryContext } from './effect-runner.ts'
+import {
+  type Decision,
+  findLastChoice,
+  type LastChoice,
+  mergeChoices,
+  selectApplicable,
+} from './last-choice.ts'
 import { listClauses } from './lines.ts'
-import { allowsWork, INITIAL_CONSENT_STATE, isGrantedOrSuspended, transitionConsent } from './machine.ts'
+import { INITIAL_CONSENT_STATE, isGrantedOrSuspended, transitionConsent } from './machine.ts'
 import { signConsentManifest, verifyConsentManifest } from './manifest.ts'
+import type { StoredChoices } from './records.ts'
 import type { ConsentEntry, ConsentRegistry } from './registry.ts'
 import type { ConsentAction } from './state.ts'
 import { digestOfConsentText, renderConsentText } from './text.ts'
@@ -34,7 +42,7 @@ type Granter = Pick<
 
 /** Creates the part of the registry that opens invitations, and reviews, grants and renews consents. */
 export function createGranter(context: RegistryContext, { act }: EffectRunner): Granter {
-  const { clock, random, volunteer, subject, statusUri, consents, history, status, epoch } = context
+  const { clock, random, volunteer, subject, statusUri, consents, records, history, status, epoch } = context
   const newId = (): string => toHex(random.bytes(16))
   const openInvitations = (): Consent[] =>
     consents.all().filter(({ state }) => state.phase === 'invited' || state.phase === 'reviewed')
@@ -47,23 +55,41 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
     throw consentError(rejected.code, rejected.text)
   }
 
-  /** Throws if the user has refused this manifest, so that a requester cannot wear the user down by sending it again. */
-  function assertNotRefused(manifestDigest: string): void {
-    for (const { id, state, digest } of consents.all()) {
-      if (digest !== manifestDigest || state.phase !== 'refused' || state.crowded === true) continue
-      const text = `you refused this very manifest on ${new Date(state.at).toISOString()} (consent ${id}), for good. If you have changed your mind, ask the requester to sign a new one.`
-      throw consentError('consent/refused', text, { consent: id })
+  const lastChoice = ({ manifest }: Consent): LastChoice =>
+    findLastChoice(consents.ofRequester(manifest.requester), manifest)
+
+  function decide({ manifest }: Pick<Consent, 'manifest'>, choices: ConsentChoices): Decision {
+    const earlier = consents.ofRequester(manifest.requester).map(({ decision }) => decision?.at ?? 0)
+    return { choices, at: Math.max(clock.now(), Math.max(...earlier) + 1) }
+  }
+
+  /** Changes a consent's choices for the write in `save`, and takes that back if it fails. */
+  function saveWith<T>(consent: Consent, change: StoredChoices, save: () => T): T {
+    const { decision, pending } = consent
+    Object.assign(consent, change)
+    try {
+      return save()
+    } catch (error) {
+      Object.assign(consent, { decision, pending })
+      throw error
     }
+  }
+
+  /** The terms of a renewal, which uses up one of `maxRenewals`, and the choices to remember. */
+  function planRenewal(consent: Consent, before: ConsentTerms, picked: ConsentChoices) {
+    const { choices } = lastChoice(consent)
+    const limit = { ...before, maxRenewals: before.maxRenewals - 1 }
+    // The project may have asked for other kinds of work since, so only a selection among these applies.
+    const start = intersectTerms(limit, selectApplicable(choices, limit))
+    // Wider terms are rejected later instead of being capped, which would use up a renewal.
+    const terms = inWholeSeconds(applyChoicesToTerms(start, picked))
+    return { limit, terms, choices: { ...choices, ...picked } }
   }
 
   function evictOldest(): void {
     const open = openInvitations().sort((a, b) => a.changed - b.changed)
     for (const consent of open.slice(0, Math.max(0, open.length - MAX_OPEN + 1))) {
-      act(
-        consent,
-        { type: 'Refuse', now: clock.now(), crowded: true },
-        { reason: 'too many open invitations' },
-      )
+      act(consent, { type: 'Refuse', now: clock.now() }, { reason: 'too many open invitations' })
     }
   }
 
@@ -73,20 +99,19 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
     if (author !== requester && author !== volunteer.id) {
       throw consentError('consent/issuer', `the terms are signed by ${author}, who is not the requester`)
     }
+    const decision = restored && decide({ manifest }, selectApplicable(restored, terms))
     const known = openInvitations().find((consent) => consent.digest === digest)
-    if (known !== undefined) return toConsentEntry(known, clock.now())
-    assertNotRefused(digest)
+    if (known !== undefined) {
+      if (decision) saveWith(known, { decision }, () => records.atomically(() => records.saveConsent(known)))
+      return toConsentEntry(known, clock.now())
+    }
     evictOldest()
     const initial = { state: INITIAL_CONSENT_STATE, statusIndex: null, newest: null }
-    const consent = { ...initial, id: newId(), text, manifest, digest, changed: clock.now() }
-    const asked = restored
-      ? {
-          terms: intersectTerms(terms, restored),
-          until: clock.now() + REOFFER_LIFETIME_MS,
-          isRestored: true as const,
-        }
-      : { terms, until }
-    return act(consent, { type: 'Invite', now: clock.now(), asked: { manifest: digest, ...asked } })
+    const consent = { ...initial, id: newId(), text, manifest, digest, changed: clock.now(), decision }
+    const deadline = restored
+      ? { until: clock.now() + REOFFER_LIFETIME_MS, isRestored: true as const }
+      : { until }
+    return act(consent, { type: 'Invite', now: clock.now(), asked: { manifest: digest, terms, ...deadline } })
   }
 
   function grant(consent: Consent, textDigest: string): ConsentEntry {
@@ -109,7 +134,10 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
     })
     consent.statusIndex = index
     epoch.presignCertificate()
-    return act(consent, { ...action, expires: signed.claims.expires }, {}, signed)
+    const decision = decide(consent, consent.pending ?? listLoweredTerms(manifest.terms, terms))
+    return saveWith(consent, { decision, pending: undefined }, () =>
+      act(consent, { ...action, expires: signed.claims.expires }, {}, signed),
+    )
   }
 
   return {
@@ -140,24 +168,23 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
     review(id, choices, containment, processor = 'not-held', domain = 'unconfirmed', intermediaries = {}) {
       const consent = consents.find(id)
       const { manifest } = consent
-      const terms = intersectTerms(
-        'asked' in consent.state ? consent.state.asked.terms : manifest.terms,
-        choices,
-      )
+      const last = lastChoice(consent)
+      const asked = 'asked' in consent.state ? consent.state.asked.terms : manifest.terms
+      const terms = intersectTerms(asked, { ...last.choices, ...choices })
       const text = renderConsentText(manifest, terms, containment, processor, domain, intermediaries)
       const textDigest = digestOfConsentText(text)
       const clauses = listClauses({ manifest, terms, containment, processor, domain, intermediaries })
-      act(consent, { type: 'Review', now: clock.now(), shown: { terms, textDigest, clauses } })
-      const live = consents
-        .ofRequester(manifest.requester)
-        .find(({ state }) => allowsWork(state, clock.now()))
-      const differences = live ? diffTerms(toConsentEntry(live, clock.now()).terms, terms) : null
+      const pending = mergeChoices(manifest.terms, last.choices, choices, consent.pending)
+      saveWith(consent, { pending }, () =>
+        act(consent, { type: 'Review', now: clock.now(), shown: { terms, textDigest, clauses } }),
+      )
+      const differences = last.terms && diffTerms(last.terms, terms)
       return { id: consent.id, text, textDigest, terms, differences }
     },
 
     grant: (id, textDigest) => grant(consents.find(id), textDigest),
 
-    reinstate(id, choices = {}) {
+    reinstate(id, picked = {}) {
       // After a long absence the clock is in doubt, but the user's request confirms the expiry.
       const lapsed = consents.find(id)
       if (
@@ -186,12 +213,19 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
         )
       if (given.terms.maxRenewals < 1)
         throw consentError('consent/renewals', 'it was renewed as often as was agreed: a new grant is needed')
-      const limit = { ...given.terms, maxRenewals: given.terms.maxRenewals - 1 }
-      const terms = inWholeSeconds(applyChoicesToTerms(limit, choices))
+      const { limit, terms, choices } = planRenewal(lapsed, given.terms, picked)
       assertTermsWithin(terms, limit)
       const { manifest: _, tokens: __, expires: ___, ...shown } = given
       const initial = { state: INITIAL_CONSENT_STATE, statusIndex: null, newest: null }
-      const consent: Consent = { ...initial, id: newId(), text, manifest, digest, changed: now }
+      const consent: Consent = {
+        ...initial,
+        id: newId(),
+        text,
+        manifest,
+        digest,
+        changed: now,
+        pending: choices,
+      }
       const asked = { manifest: digest, terms, until: now + REINSTATEMENT_TIMEOUT_MS }
       act(consent, { type: 'Invite', now, asked }, { continues })
       act(consent, { type: 'Review', now, shown: { ...shown, terms } }, { continues })
@@ -200,21 +234,21 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
 
     refuse: (id, reason) => act(consents.find(id), { type: 'Refuse', now: clock.now() }, { reason }),
 
-    renew(id, choices = {}) {
+    renew(id, picked = {}) {
       const consent = consents.find(id)
       const now = clock.now()
       const { state, newest, manifest } = consent
       const before = getGrantedTerms(state)?.terms ?? manifest.terms
-      // Reject wider terms instead of capping them, which would use up a renewal.
-      const chosen = applyChoicesToTerms({ ...before, maxRenewals: before.maxRenewals - 1 }, choices)
-      const terms = inWholeSeconds(chosen)
+      const { terms, choices } = planRenewal(consent, before, picked)
       const token = newId()
       const action = { type: 'Renew', now, terms, token, expires: now + terms.lifetime } as const
       assertPossible(consent, action)
       if (newest === null)
         throw consentError('consent/unknown', 'the token of this consent is damaged: grant it again')
       const signed = renewConsent(volunteer, newest.claims, getTokenIds(state), { id: token, now, terms })
-      return act(consent, { ...action, expires: signed.claims.expires }, {}, signed)
+      return saveWith(consent, { decision: decide(consent, choices) }, () =>
+        act(consent, { ...action, expires: signed.claims.expires }, {}, signed),
+      )
     },
   }
 }

@@ -41,7 +41,7 @@ export function transitionConsent(state: ConsentState, action: ConsentAction): C
       return grant(state, action)
     case 'Refuse':
       if (state.phase !== 'invited' && state.phase !== 'reviewed') return wrongPhase(state, action)
-      return done({ phase: 'refused', at: action.now, ...(action.crowded && { crowded: true }) }, 'refused')
+      return done({ phase: 'refused', at: action.now }, 'refused')
     case 'Renew':
       return renew(state, action)
     case 'Suspend':
@@ -89,9 +89,8 @@ function review(state: ConsentState, { shown, now }: Of<'Review'>): ConsentStep 
   if (now >= state.asked.until) return reject(state, 'consent/expired', 'the invitation has ended')
   const wider = describeWidening(shown.terms, state.asked.terms)
   if (wider !== null) return reject(state, 'consent/widened', wider)
-  const again = state.phase === 'reviewed' && state.shown.textDigest === shown.textDigest
   const next: ConsentState = { phase: 'reviewed', asked: state.asked, shown }
-  return again ? { state: next, effects: [] } : done(next, 'reviewed')
+  return state.phase === 'reviewed' ? { state: next, effects: [] } : done(next, 'reviewed')
 }
 
 function grant(state: ConsentState, action: Of<'Grant'>): ConsentStep {

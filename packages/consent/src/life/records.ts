@@ -1,9 +1,18 @@
 import type { Timestamp } from '@askee/core'
 import { type Database, pinCommits } from '@askee/store'
+import type { ConsentChoices } from '../terms.ts'
 import type { SignedConsent } from '../token/grant.ts'
+import type { Decision } from './last-choice.ts'
 import type { ConsentState } from './state.ts'
 
-export interface ConsentRow {
+/** The volunteer's choices. They are stored with the state, but outlast its phases. */
+export interface StoredChoices {
+  decision?: Decision | undefined
+  /** The choices of the last review, which a grant turns into the decision. */
+  pending?: ConsentChoices | undefined
+}
+
+export interface ConsentRow extends StoredChoices {
   readonly id: string
   /** The signed manifest. */
   readonly text: string
@@ -22,7 +31,7 @@ interface EpochRow {
   readonly last: string | null
 }
 
-type StoredConsentRow = Omit<ConsentRow, 'state'> & { state: string }
+type StoredConsentRow = Omit<ConsentRow, 'state' | keyof StoredChoices> & { state: string }
 
 /** Database access for the registry. It contains no consent logic. */
 export interface ConsentTables {
@@ -54,11 +63,14 @@ export function createConsentTables(database: Database): ConsentTables {
     consents() {
       const select = 'SELECT id, state, manifest AS text, status_index AS statusIndex, changed FROM lives'
       const rows = database.prepare(`${select} ORDER BY changed, id`).all() as StoredConsentRow[]
-      return rows.map((row) => ({ ...row, state: JSON.parse(row.state) as ConsentState }))
+      return rows.map((row) => {
+        const { decision, pending, ...state } = JSON.parse(row.state) as ConsentState & StoredChoices
+        return { ...row, state, decision, pending }
+      })
     },
     tokens: () => database.prepare('SELECT id, token, certificate FROM tokens').all() as TokenRow[],
-    saveConsent: ({ id, state, text, statusIndex, changed }) =>
-      upsert.run(id, JSON.stringify(state), text, statusIndex, changed),
+    saveConsent: ({ id, state, decision, pending, text, statusIndex, changed }) =>
+      upsert.run(id, JSON.stringify({ ...state, decision, pending }), text, statusIndex, changed),
     saveToken: (consent, { claims, token, certificate }) =>
       insert.run(claims.id, consent, token, certificate),
     epoch: () =>

@@ -2,10 +2,11 @@ import type { AuditSink, Clock, Logger, NodeId, Random, Timestamp } from '@askee
 import type { Identity } from '@askee/keys'
 import type { Database } from '@askee/store'
 import type { ConsentEndNotifier, ConsentGate, ConsentUseRecorder } from '../gate.ts'
-import type { ConsentChoices, TermDifference } from '../intersect.ts'
-import type { ConsentTerms } from '../terms.ts'
+import type { TermDifference } from '../intersect.ts'
+import type { ConsentChoices, ConsentTerms } from '../terms.ts'
 import type { ConsentClaims } from '../token/claims.ts'
 import type { ConsentHistory } from './history.ts'
+import type { Decision } from './last-choice.ts'
 import type { ConsentClause, CpuLimitEnforcement, DomainConfirmation, Intermediaries } from './lines.ts'
 import type { ConsentManifest } from './manifest.ts'
 import type { ConsentPhase } from './state.ts'
@@ -47,10 +48,12 @@ export interface ConsentEntry {
   /** The consent's pre-signed revocation certificate, or null before the grant. */
   readonly certificate: string | null
   readonly changed: Timestamp
-  /** The widest terms and the deadline of an unanswered invitation that `reoffer` opened. */
+  /** The earlier terms and the deadline of an unanswered invitation that `reoffer` opened. */
   readonly restored?: { readonly terms: ConsentTerms; readonly until: Timestamp }
   /** What the accepted text allows beyond running tasks. Empty before the grant. */
   readonly clauses: readonly ConsentClause[]
+  /** What the user chose when granting or renewing it. */
+  readonly decision?: Decision | undefined
 }
 
 export interface ConsentReview {
@@ -59,7 +62,7 @@ export interface ConsentReview {
   readonly text: string
   readonly textDigest: string
   readonly terms: ConsentTerms
-  /** How these terms differ from those of the live consent that the same requester already holds. Null if it holds none. */
+  /** How these terms differ from those that the user last chose for the requester. Null if there are none. */
   readonly differences: readonly TermDifference[] | null
 }
 
@@ -78,21 +81,20 @@ export interface OwnRevocation {
  */
 export interface ConsentRegistry extends ConsentGate, ConsentEndNotifier, ConsentUseRecorder {
   /**
-   * Opens an invitation from a signed manifest. Opening the same manifest twice returns the same invitation.
-   * @throws AskeeError `consent/refused` if the owner refused this manifest earlier. A newly signed manifest with the same
-   *   terms is not affected.
+   * Opens an invitation from a signed manifest. Opening the same manifest twice returns the same invitation. This undoes a
+   * refusal, so a caller that acts without the user must skip the manifests that `list` knows.
    */
   invite(manifest: string): ConsentEntry
   /**
-   * Opens an invitation that the user had accepted on a lost computer, within the limits chosen there. It grants nothing. The
+   * Opens an invitation that the user had accepted on a lost computer, with the choices made there. It grants nothing. The
    * manifest may have expired, because consents outlast their invitations.
    */
   reoffer(manifest: string, choices: ConsentChoices): ConsentEntry
   /** Creates an invitation from terms that the owner wrote. */
   propose(requester: NodeId, terms: ConsentTerms): ConsentEntry
   /**
-   * Narrows an invitation's terms by the user's choices, and returns the consent text to show for them. Call this before
-   * `grant`, which grants only the terms that were shown.
+   * Narrows an invitation's terms by the user's choices, and returns the consent text to show for them. A term that `choices`
+   * omits stays as the user last chose it. Call this before `grant`, which grants only the terms that were shown.
    * @param processor whether this machine enforces the consent's CPU limit; default: not enforced
    * @param domain whether the manifest's domain is confirmed as the requester's; default: unconfirmed
    */
@@ -109,9 +111,9 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndNotifier, Consen
    * @param shown SHA-256 of the text that the user agreed to
    */
   grant(id: string, shown: string): ConsentEntry
-  /** Refuses an invitation permanently: the same manifest cannot be opened again. */
+  /** Declines an invitation. */
   refuse(id: string, reason: string): ConsentEntry
-  /** Issues the next token, with the same or narrower terms. Wider terms need a new consent. */
+  /** Issues the next token, with the same or narrower terms, and within the user's last choice. Wider terms need a new consent. */
   renew(id: string, choices?: ConsentChoices): ConsentEntry
   /**
    * Continues an expired consent with one of its renewals. Expiry is final, so this returns a new consent under the same text.

@@ -8,7 +8,7 @@ export interface RequestedTerms {
   readonly terms: ConsentTerms
   /** Deadline for granting these terms. */
   readonly until: Timestamp
-  /** Set if the user had granted these terms on a lost computer. They and the deadline may then differ from the manifest's. */
+  /** Set if the user had agreed on a lost computer. The deadline may then differ from the manifest's. */
   readonly isRestored?: true
 }
 
@@ -39,11 +39,8 @@ export type ConsentState =
   | { readonly phase: 'revoked'; readonly given: GrantedTerms; readonly at: Timestamp }
   /** The consent or invitation has expired. `given` is null for an invitation that was never answered. */
   | { readonly phase: 'expired'; readonly given: GrantedTerms | null; readonly at: Timestamp }
-  /**
-   * The user refused the invitation permanently. The exception is when `crowded` is set: then the invitation was dropped
-   * because too many were open, and it can be opened again.
-   */
-  | { readonly phase: 'refused'; readonly at: Timestamp; readonly crowded?: true }
+  /** The user declined the invitation, or it was dropped. Opening its manifest again makes a new one. */
+  | { readonly phase: 'refused'; readonly at: Timestamp }
 
 export type ConsentPhase = ConsentState['phase']
 
@@ -60,7 +57,7 @@ export type ConsentAction =
       readonly token: string
       readonly expires: Timestamp
     }
-  | { readonly type: 'Refuse'; readonly now: Timestamp; readonly crowded?: true }
+  | { readonly type: 'Refuse'; readonly now: Timestamp }
   | {
       readonly type: 'Renew'
       readonly now: Timestamp

@@ -1,5 +1,5 @@
 /** What a lasting fragment contains, and its encryption. */
-import { volunteerChoicesSchema } from '@askee/client'
+import { MAX_MACHINE_NAME_LENGTH, volunteerChoicesSchema } from '@askee/client'
 import { decode, encode, type Random, stunServerSchema } from '@askee/core'
 import { rulesSchema } from '@askee/idle/governor/rules'
 import { type Identity, identityFromSeed } from '@askee/keys'
@@ -40,6 +40,8 @@ const contentSchema = z.object({
   node: z.string().max(64),
   /** The node's latest consent. Of two nodes with one personality, the one with the later consent publishes. */
   consentedAt: z.number(),
+  /** The computer's name, which its projects see. */
+  name: z.string().max(MAX_MACHINE_NAME_LENGTH).optional(),
   life: z.object({ birth: z.number().int().nullable(), place: z.enum(CONTINENTS).nullable() }),
   /** Null for the defaults of an unattended machine, which would allow too much on any other. */
   rules: rulesSchema.nullable(),

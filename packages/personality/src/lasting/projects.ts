@@ -1,13 +1,13 @@
 /** Converts a volunteer's consents to the projects in its lasting fragment, and those back to invitations. */
+import { toConsentChoices, toVolunteerChoices } from '@askee/client'
 import {
-  type ConsentChoices,
   type ConsentEntry,
   type ConsentManifest,
   type ConsentRegistry,
+  findLastChoice,
   verifyConsentManifest,
 } from '@askee/consent'
-import { flattenLimits } from '@askee/consent/terms'
-import { digestOf, encode, errorCode, type NodeId } from '@askee/core'
+import { digestOf, encode, type NodeId } from '@askee/core'
 import type { InvitationService } from '@askee/discovery'
 import type { Backup, SavedProject } from './content.ts'
 
@@ -86,8 +86,7 @@ export function readLocalProjects({ consents, invitations }: ProjectStores): Loc
         return isRemoved ? { id, at: Math.max(entry.changed, grantedAt) } : []
       })
     })
-  const projects = listProjects(consents).map(({ id, manifest, signed, terms, restored, claims, live }) => {
-    const { permissions, purposes, data } = restored?.terms ?? terms
+  const projects = listProjects(consents).map(({ id, manifest, signed, claims, live }) => {
     return {
       id: idOf(manifest),
       at: claims?.notBefore ?? 0,
@@ -95,19 +94,13 @@ export function readLocalProjects({ consents, invitations }: ProjectStores): Loc
       manifest: signed,
       addresses: invitations.peersOf(id),
       stun: invitations.intermediariesOf(id).stun ?? null,
-      choices: {
-        ...flattenLimits(permissions),
-        kinds: [...permissions.tasks.kinds],
-        resourceMonitoring: permissions.monitoring.resourceMonitoring,
-        purposes: [...purposes],
-        data: [...data],
-      },
+      choices: toVolunteerChoices(findLastChoice(consents.list(), manifest).choices),
     }
   })
   return { projects, removals }
 }
 
-/** Opens an invitation of each project, unless this computer has one, has a consent, or has refused it. */
+/** Opens an invitation of each project, unless this computer has one or has a consent. */
 export function offerProjects({ consents, invitations }: ProjectStores, projects: Backup['projects']): void {
   const present = new Set(
     listProjects(consents)
@@ -115,12 +108,8 @@ export function offerProjects({ consents, invitations }: ProjectStores, projects
       .map(({ manifest }) => idOf(manifest)),
   )
   for (const project of projects.filter(({ id }) => !present.has(id))) {
-    try {
-      const { id, restored, manifest } = consents.reoffer(project.manifest, project.choices as ConsentChoices)
-      invitations.remember(id, project.addresses, (restored ?? manifest).until)
-      invitations.rememberStun(id, project.stun ?? undefined)
-    } catch (error) {
-      if (errorCode(error) !== 'consent/refused') throw error
-    }
+    const { id, restored, manifest } = consents.reoffer(project.manifest, toConsentChoices(project.choices))
+    invitations.remember(id, project.addresses, (restored ?? manifest).until)
+    invitations.rememberStun(id, project.stun ?? undefined)
   }
 }

@@ -73,7 +73,7 @@ const INITIAL: State = {
   codeAddresses: [],
 }
 
-type Header = Pick<LastingContent, 'node' | 'consentedAt' | 'life'>
+type Header = Pick<LastingContent, 'node' | 'consentedAt' | 'name' | 'life'>
 
 export interface LastingPublisherComponents extends NodeContext {
   readonly mesh: LastingFragmentMesh

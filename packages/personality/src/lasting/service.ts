@@ -56,6 +56,8 @@ export interface RecoveryCodeComponents
     /** `lost` rules are damaged, and allow no work. Default: `person`. */
     origin?(): 'person' | 'default' | 'lost'
   }
+  /** Holds the computer's name, which its projects see. */
+  readonly credentials: { name(): string | null; setName(name: string): void }
   /** Whether this node runs a project, and whether that admits the given node. */
   readonly isProjectOf: (node?: NodeId) => boolean
   /** Whether the project has invited the node, or has had work from it. Default: no node is known. */
@@ -97,7 +99,7 @@ async function readSecret(secret: RecoverySecretRequest): Promise<RecoveryCode> 
 }
 
 export function openRecoveryCodeService(components: RecoveryCodeComponents): RecoveryCodeService {
-  const { mesh, audit, personality, consents, invitations, rules, isProjectOf } = components
+  const { mesh, audit, personality, consents, invitations, rules, credentials, isProjectOf } = components
   const isOff = (): boolean => personality.diskSetting() === 'off'
   const seed = (): Uint8Array => personality.genesis().seed
   const localRules = (): LocalRules => ({
@@ -121,7 +123,13 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
     // Neither a trial restore nor a computer that has lost its consents may replace the fragment.
     if (grants.length === 0) return undefined
     const { birth, place } = personality.genesis()
-    return { node: mesh.self, consentedAt: Math.max(...grants), life: { birth, place } }
+    const name = credentials.name()
+    return {
+      node: mesh.self,
+      consentedAt: Math.max(...grants),
+      ...(name && { name }),
+      life: { birth, place },
+    }
   }
 
   const project = personality.holdFor({
@@ -310,6 +318,7 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
           return { life: newest?.content.life, relationships: decodeRelationshipFragment(relationships) }
         }),
       )
+      if (newest?.content.name && credentials.name() === null) credentials.setName(newest.content.name)
       if (!found.isOwn) publisher.recordCode(code.addresses)
       return { ...describe(code, found), widerRules }
     },

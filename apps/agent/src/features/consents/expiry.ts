@@ -1,12 +1,16 @@
-import { type ExpiringConsentView, isDueForRenewal, isWaitingInvitation, TRIAL_CHOICES } from '@askee/client'
+import { type ExpiringConsentView, isDueForRenewal, isWaitingInvitation } from '@askee/client'
 import {
   type ConsentChoices,
   type ConsentEntry,
   type ConsentRegistry,
+  type ConsentTerms,
   digestOfConsentText,
+  findLastChoice,
+  intersectTerms,
+  listLoweredTerms,
   verifyConsentManifest,
 } from '@askee/consent'
-import { flattenLimits } from '@askee/consent/terms'
+import { isTrial, TRIAL_TERMS } from '@askee/consent/terms'
 import { AskeeError, type Clock, errorCode, type Milliseconds } from '@askee/core'
 import { DAY } from '@askee/core/units'
 import type { NodeContext } from '@askee/data-directory'
@@ -40,7 +44,7 @@ export function openDismissedExpiries(context: NodeContext): DismissedExpiries {
 
 export interface ExpiryComponents {
   readonly clock: Clock
-  readonly consents: Pick<ConsentRegistry, 'list' | 'show' | 'invite' | 'refuse'>
+  readonly consents: Pick<ConsentRegistry, 'list' | 'show' | 'invite' | 'reoffer' | 'refuse' | 'history'>
   readonly invitations: Pick<
     InvitationService,
     'open' | 'remember' | 'rememberStun' | 'intermediariesOf' | 'peersOf' | 'inherit'
@@ -75,7 +79,6 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
     const invited = new Set(entries.filter(isWaiting).map(projectOf))
     return listCurrentConsents(entries).flatMap((entry) => {
       const view = toConsentView(entry)
-      const isTrial = isTrialConsent(entry)
       const isListed = entry.live
         ? isEndingSoon(entry, now)
         : (view.expires <= now || entry.phase === 'expired') &&
@@ -83,11 +86,15 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
       if (!isListed || dismissedExpiries.has(entry.tokens[0])) return []
       const mayContinue =
         isRenewable(entry) ||
-        isStillOffered(entry, entries, now) ||
+        isStillOffered(entry, consents, now) ||
         invited.has(projectOf(entry)) ||
         view.domain !== null
-      const { lifetime } = isTrial ? entry.manifest.terms : entry.terms
-      return [{ ...view, isTrial, continuesForMs: mayContinue ? lifetime : null }]
+      const own = isTrialConsent(entry) ? getChosenTerms(entry) : entry.terms
+      const lifetime = Math.min(
+        own.lifetime,
+        findLastChoice(entries, entry.manifest).choices.lifetime ?? own.lifetime,
+      )
+      return [{ ...view, isTrial: isTrialConsent(entry), continuesForMs: mayContinue ? lifetime : null }]
     })
   }
 
@@ -97,8 +104,15 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
     peers: readonly string[],
     stun?: string,
   ): ConsentEntry => {
-    const opened = consents.invite(manifest)
-    invitations.remember(opened.id, [...peers, ...invitations.peersOf(entry.id)], opened.manifest.until)
+    // A restored invitation that the user has declined outlasts its manifest again.
+    const opened = wasRestored(entry)
+      ? consents.reoffer(manifest, findLastChoice(consents.list(), entry.manifest).choices)
+      : consents.invite(manifest)
+    invitations.remember(
+      opened.id,
+      [...peers, ...invitations.peersOf(entry.id)],
+      (opened.restored ?? opened.manifest).until,
+    )
     invitations.rememberStun(opened.id, stun)
     return opened
   }
@@ -107,7 +121,7 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
   const findInvitation = async (entry: ConsentEntry, signal?: AbortSignal): Promise<ConsentEntry> => {
     const waiting = consents.list().findLast((one) => isWaiting(one) && projectOf(one) === projectOf(entry))
     if (waiting !== undefined) return waiting
-    if (isStillOffered(entry, consents.list(), clock.now()))
+    if (wasRestored(entry) || isStillOffered(entry, consents, clock.now()))
       return reopen(entry, entry.signed, [], invitations.intermediariesOf(entry.id).stun)
     const { domain, requester } = entry.manifest
     if (domain !== null) {
@@ -123,19 +137,16 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
   }
 
   /** Returns the digest to grant if the invitation yields the text that the user agreed to before. */
-  const matchAgreedText = (entry: ConsentEntry, invitation: string): string | undefined => {
-    const { lifetime, maxRenewals, ...limits } = toChoices(entry)
-    for (const wasConfirmed of [true, false]) {
-      const { text } = review(invitation, { ...limits, lifetime, maxRenewals }, wasConfirmed)
-      const agreed = digestOfConsentText(text)
-      if (agreed !== entry.claims?.textDigest) continue
-      if (!isTrialConsent(entry)) return agreed
-      // The user saw the full duration and the renewals on the screen that started the trial.
-      const shown = entry.manifest.terms
-      const full = { ...limits, lifetime: shown.lifetime, maxRenewals: shown.maxRenewals }
-      return digestOfConsentText(review(invitation, full, wasConfirmed).text)
-    }
-    return undefined
+  const matchAgreedText = (entry: ConsentEntry, invitation: ConsentEntry): string | undefined => {
+    // The button shows no terms, so it accepts nothing that the project has added.
+    const { manifest } = invitation
+    const offered = intersectTerms(manifest.terms, findLastChoice(consents.list(), manifest).choices)
+    const choices = listLoweredTerms(offered, getChosenTerms(entry))
+    const digestOf = (picked: ConsentChoices, wasConfirmed: boolean): string =>
+      digestOfConsentText(review(invitation.id, picked, wasConfirmed).text)
+    const agreed = isTrialConsent(entry) ? { ...choices, ...TRIAL_TERMS } : choices
+    const wasConfirmed = [true, false].find((one) => digestOf(agreed, one) === entry.claims?.textDigest)
+    return wasConfirmed === undefined ? undefined : digestOf(choices, wasConfirmed)
   }
 
   return {
@@ -153,7 +164,7 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
       if (isRenewable(entry)) return renew(entry.id)
       const invitation = await findInvitation(entry, signal)
       try {
-        const textDigest = matchAgreedText(entry, invitation.id)
+        const textDigest = matchAgreedText(entry, invitation)
         if (textDigest !== undefined) return await agree(invitation.id, textDigest)
       } catch (error) {
         // A withdrawn invitation must not wait for the user's answer.
@@ -195,14 +206,18 @@ export function listCurrentConsents(entries: readonly ConsentEntry[]): ConsentEn
 /** Whether the invitation that led to a consent can be accepted again, unless the project has withdrawn it. */
 export function isStillOffered(
   { manifest, signed }: ConsentEntry,
-  all: readonly ConsentEntry[],
+  consents: Pick<ConsentRegistry, 'list' | 'history'>,
   now: number,
 ): boolean {
-  return (
-    manifest.author === manifest.requester &&
-    now < manifest.until &&
-    !all.some((one) => one.phase === 'refused' && one.signed === signed)
-  )
+  const isWithdrawn = (one: ConsentEntry): boolean =>
+    one.phase === 'refused' &&
+    one.signed === signed &&
+    consents.history.entries(one.id).some(({ content }) => content.reason === INVITATION_WITHDRAWN)
+  return manifest.author === manifest.requester && now < manifest.until && !consents.list().some(isWithdrawn)
+}
+
+function wasRestored({ phase, decision }: ConsentEntry): boolean {
+  return phase === 'refused' && decision !== undefined
 }
 
 function isGranted({ claims }: ConsentEntry): boolean {
@@ -220,10 +235,7 @@ export function isEndingSoon(entry: ConsentEntry, now: number): boolean {
 }
 
 export function isTrialConsent({ terms, manifest }: ConsentEntry): boolean {
-  const { lifetimeMs, maxRenewals } = TRIAL_CHOICES
-  return (
-    terms.lifetime === lifetimeMs && terms.maxRenewals === maxRenewals && manifest.terms.lifetime > lifetimeMs
-  )
+  return isTrial(terms, manifest.terms)
 }
 
 /** Identifies a project. One requester can run several, each with its own purpose. */
@@ -235,25 +247,14 @@ export function isSameProject(a: ConsentEntry, b: ConsentEntry): boolean {
   return projectOf(a) === projectOf(b)
 }
 
-/** Among a project's granted consents, the live one that lasts longest, or else the one that changed last. */
+/** Among a project's granted consents, the live one that lasts longest, or else the one that ended last. */
 function findCurrent(entries: readonly ConsentEntry[]): ConsentEntry {
-  const rank = ({ live, claims, changed }: ConsentEntry): number => (live ? (claims?.expires ?? 0) : changed)
+  const rank = ({ phase, claims, changed }: ConsentEntry): number =>
+    phase === 'revoked' || phase === 'suspended' ? changed : (claims?.expires ?? 0)
   return entries.reduce((a, b) => ((a.live === b.live ? rank(b) >= rank(a) : b.live) ? b : a))
 }
 
-/** The choices with which the user granted a consent. Each renewal has used up one of `maxRenewals`. */
-function toChoices({
-  terms,
-  tokens,
-}: ConsentEntry): ConsentChoices & { lifetime: number; maxRenewals: number } {
-  const { permissions, purposes, data, lifetime, maxRenewals } = terms
-  return {
-    ...flattenLimits(permissions),
-    kinds: permissions.tasks.kinds,
-    resourceMonitoring: permissions.monitoring.resourceMonitoring,
-    purposes,
-    data,
-    lifetime,
-    maxRenewals: maxRenewals + tokens.length - 1,
-  }
+/** A consent's terms with all their renewals, and for a trial with the duration that follows it. */
+function getChosenTerms({ manifest, decision }: ConsentEntry): ConsentTerms {
+  return intersectTerms(manifest.terms, decision?.choices ?? {})
 }

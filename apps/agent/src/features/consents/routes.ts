@@ -2,12 +2,21 @@ import { availableParallelism } from 'node:os'
 import { dirname } from 'node:path'
 import {
   type consentRoutes,
+  formatReplacementReason,
   type TokenVerdictView,
   type TokenVerificationRequest,
   TRIAL_CHOICES,
+  toConsentChoices,
+  toVolunteerChoices,
   type VolunteerChoices,
 } from '@askee/client'
-import { type ConsentChoices, type ConsentEntry, inspectToken, verifyConsentManifest } from '@askee/consent'
+import {
+  type ConsentChoices,
+  type ConsentEntry,
+  inspectToken,
+  listLoweredTerms,
+  verifyConsentManifest,
+} from '@askee/consent'
 import { AskeeError, errorCode, errorText, isExpiryInDoubt, type NodeId } from '@askee/core'
 import { enforcesCpuLimit } from '@askee/sandbox'
 import type { Uses } from '../../http/components.ts'
@@ -17,7 +26,7 @@ import { countAllowedProcessors } from '../compute/slots.ts'
 import { createExpiryService, isSameProject, isTrialConsent } from './expiry.ts'
 import { assertLimitsFitMachine, readMachineCapacity } from './machine-limits.ts'
 import { listRelated, listReplaced } from './relationship.ts'
-import { assertMinimumReputationMet, signOwnManifest, toConsentChoices, toConsentTerms } from './terms.ts'
+import { assertMinimumReputationMet, signOwnManifest, toConsentTerms } from './terms.ts'
 
 type Components = Uses<
   | 'audit'
@@ -113,7 +122,7 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     const [first, ...others] = replaced.map((one) => one.id)
     for (const old of replaced) invitations.inherit(entry.id, old.id)
     void invitations.meet()
-    if (first !== undefined) await consentService.revoke(first, `consent ${entry.id} replaced it`, others)
+    if (first !== undefined) await consentService.revoke(first, formatReplacementReason(entry.id), others)
     return entry
   }
   const renew = (id: string, choices?: ConsentChoices): ConsentEntry => {
@@ -160,10 +169,14 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       return { manifest }
     },
     invite: ({ body }) => toConsentView(consents.invite(body.manifest)),
-    review: ({ params, body }) => ({
-      ...review(params.id, checkedChoices(params.id, body)),
-      replaces: replacedBy(consents.show(params.id)).map(({ id }) => id),
-    }),
+    review: ({ params, body }) => {
+      const preview = review(params.id, checkedChoices(params.id, body))
+      const entry = consents.show(params.id)
+      const replaces = replacedBy(entry).map(({ id }) => id)
+      const remains = related(entry.id, true).flatMap(({ id }) => (replaces.includes(id) ? [] : id))
+      const lowered = toVolunteerChoices(listLoweredTerms(entry.manifest.terms, entry.terms))
+      return { ...preview, replaces, remains, lowered }
+    },
     agree: async ({ params, body }) => toConsentView(await agree(params.id, body.textDigest)),
     startTrial: async ({ params, body }) => {
       if (consents.show(params.id).terms.lifetime > TRIAL_CHOICES.lifetimeMs)

@@ -1,5 +1,5 @@
-import type { ManifestRequest, ParsedConsentTerms, VolunteerChoices } from '@askee/client'
-import { type ConsentChoices, type ConsentTerms, signConsentManifest } from '@askee/consent'
+import type { ManifestRequest, ParsedConsentTerms } from '@askee/client'
+import { type ConsentTerms, signConsentManifest } from '@askee/consent'
 import { buildPermissions, mapMonitoringFlags } from '@askee/consent/terms'
 import { AskeeError, toHex } from '@askee/core'
 import { isDomainLike, parseDomainName } from '@askee/discovery'
@@ -15,12 +15,6 @@ export function toConsentTerms(terms: Omit<ParsedConsentTerms, 'requester'>): Co
     lifetime: terms.lifetimeMs,
     maxRenewals: terms.maxRenewals,
   }
-}
-
-/** Converts the volunteer's choices from the control API's form. Undefined fields are dropped, so that they count as unset. */
-export function toConsentChoices({ lifetimeMs, ...choices }: VolunteerChoices): ConsentChoices {
-  const all = { ...choices, ...(lifetimeMs === undefined ? {} : { lifetime: lifetimeMs }) }
-  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
 }
 
 /**

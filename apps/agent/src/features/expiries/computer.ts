@@ -29,7 +29,7 @@ function listConsents(components: Components, entries: readonly ConsentEntry[], 
     if (components.dismissedExpiries.has(tokens[0])) return []
     const remedy = components.membership.requesters().includes(entry.manifest.requester)
       ? "The fleet's policy has not continued it. Its operator sees why with: askee fleet machines DIRECTORY"
-      : describeRenewal(entry, isStillOffered(entry, entries, now), claims.expires <= now)
+      : describeRenewal(entry, isStillOffered(entry, components.consents, now), claims.expires <= now)
     const message = `Your consent to ${describeProject(entry)} ${formatExpiry(claims.expires, now)}. ${remedy}`
     return [{ kind: 'consent', subject: id, at: claims.expires, message }]
   })

@@ -13,7 +13,18 @@ export const recoveryCodeFeature = defineFeature({
   needs: [invitationsFeature, governorFeature],
   create(
     context,
-    { stores, mesh, personality, consents, invitations, recoveryTerms, governorService, requester, trust },
+    {
+      stores,
+      mesh,
+      personality,
+      consents,
+      credentials,
+      invitations,
+      recoveryTerms,
+      governorService,
+      requester,
+      trust,
+    },
   ) {
     const { rulesService } = governorService
     const getRules = (): Rules | null => {
@@ -31,6 +42,7 @@ export const recoveryCodeFeature = defineFeature({
       mesh,
       personality,
       consents,
+      credentials,
       invitations,
       audit: stores.audit,
       rules: {

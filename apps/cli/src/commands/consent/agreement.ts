@@ -5,10 +5,11 @@ import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeTerminalText, printNote } from '../../terminal/output.ts'
 import { askYes } from '../../terminal/prompt.ts'
 import { describeBatteryRule } from './battery.ts'
-import { excessLimitWarnings, restrictiveTermsWarnings } from './limits.ts'
+import { describeEarlierChoices, excessLimitWarnings, restrictiveTermsWarnings } from './limits.ts'
 
 /** The consent terms that the user is asked to accept. */
-export interface ConsentPrompt extends Pick<ConsentPreviewView, 'text' | 'differences' | 'replaces'> {
+export interface ConsentPrompt
+  extends Pick<ConsentPreviewView, 'text' | 'differences' | 'replaces' | 'remains'> {
   /** Warnings that are shown below the terms. */
   readonly notes: readonly string[]
   /** The message that is shown if the user declines. */
@@ -24,7 +25,10 @@ export async function buildConsentPrompt(
   id: string,
   choices: VolunteerChoices,
 ): Promise<ConsentPrompt> {
-  const { text, differences, replaces, domainConfirmed, processors } = await client.review(id, choices)
+  const { text, differences, replaces, remains, lowered, domainConfirmed, processors } = await client.review(
+    id,
+    choices,
+  )
   const { limits, domain, data } = await client.consent(id)
   const discover = makeCommandsPasteable(`askee discover ${domain}`)
   const unconfirmed = `Nothing confirms that ${domain} is theirs. Ask that domain: ${discover}`
@@ -32,7 +36,9 @@ export async function buildConsentPrompt(
     text,
     differences,
     replaces,
+    remains,
     notes: [
+      ...describeEarlierChoices(lowered ?? {}, choices),
       describeProcessors(processors),
       SEEN_AT_ONCE,
       ...(await describeBatteryRule(client)),
@@ -41,7 +47,7 @@ export async function buildConsentPrompt(
       ...excessLimitWarnings(choices, limits),
       ...restrictiveTermsWarnings({ ...limits, data }),
     ],
-    declined: `declined; nothing was granted. The offer stays open and can be granted later; to refuse it for good: ${makeCommandsPasteable(`askee consent refuse ${id}`)}`,
+    declined: `declined; nothing was granted. The offer stays open and can be granted later; to close it: ${makeCommandsPasteable(`askee consent refuse ${id}`)}`,
   }
 }
 
@@ -58,7 +64,7 @@ function describeProcessors({ total, away, here }: NonNullable<ConsentPreviewVie
  */
 export async function askForAgreement(question: ConsentPrompt, accepted?: string): Promise<string> {
   const { digestOfConsentText } = await import('@askee/consent')
-  const { text, notes, differences, replaces = [], declined } = question
+  const { text, notes, differences, replaces = [], remains = [], declined } = question
   const hash = digestOfConsentText(text)
   printNote(`${text}\n`)
   printNote(`Hash of these terms: ${hash}\n`)
@@ -67,11 +73,11 @@ export async function askForAgreement(question: ConsentPrompt, accepted?: string
   for (const note of notes) printNote(note)
   for (const { field, before, after, effect } of differences ?? []) {
     printNote(
-      `${effect === 'wider' ? 'MORE' : 'less'} than you allow now: ${field}: ${escapeTerminalText(before)} → ${escapeTerminalText(after)}`,
+      `${effect === 'wider' ? 'MORE' : 'less'} than you last chose: ${field}: ${escapeTerminalText(before)} → ${escapeTerminalText(after)}`,
     )
   }
   if (replaces.length > 0) printNote('These terms replace what you allow this project now.')
-  else if (differences !== null && differences.length > 0) {
+  else if (remains.length > 0) {
     printNote(
       `What you allow now stays valid alongside these terms until you end it: ${makeCommandsPasteable('askee consent list')}`,
     )

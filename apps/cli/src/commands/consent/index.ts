@@ -222,9 +222,7 @@ function createConsentSuspendCommand(): Command {
 
 function createRefuseCommand(): Command {
   return createClientCommand('refuse')
-    .description(
-      'refuse an invitation for good (consent list --all shows them); the project can sign a new one',
-    )
+    .description('decline an invitation (consent list --all shows them); opening its link again undoes that')
     .argument('<consent>', 'its id, or a prefix of it')
     .option('--reason <text>', 'kept in the history on this computer, never sent', 'declined')
     .action(async (id: string, options: ReasonOptions) => {

@@ -79,6 +79,27 @@ export function consentChoicesFromOptions(options: ConsentTermOptions): Voluntee
   return { ...limitsFromOptions(options), ...withoutUndefined(all) }
 }
 
+/** Names the terms that are lower than the invitation asks because of an earlier choice, as the options that change them. */
+export function describeEarlierChoices(lowered: VolunteerChoices, picked: VolunteerChoices): string[] {
+  const { lifetimeMs } = lowered
+  const values = { ...lowered, lifetimeMs: lifetimeMs && Number((lifetimeMs / 3_600_000).toFixed(2)) }
+  const options = {
+    ...mapLimits((name) => CONSENT_LIMIT_DEFINITIONS[name].option),
+    kinds: 'kinds',
+    data: 'about',
+    lifetimeMs: 'hours',
+    maxRenewals: 'renewals',
+  }
+  const kept = (Object.keys(options) as (keyof typeof options)[]).flatMap((name) =>
+    options[name] === null || values[name] === undefined || name in picked
+      ? []
+      : `--${options[name]} ${values[name]}`,
+  )
+  return kept.length === 0
+    ? []
+    : [`Less than the project asks, as you last chose: ${kept.join(' ')}. Other values change that.`]
+}
+
 /** Returns a warning for each chosen limit that exceeds the manifest's limit, because a volunteer can only lower limits. */
 export function excessLimitWarnings(choices: VolunteerChoices, offered: ConsentView['limits']): string[] {
   return LIMIT_NAMES.flatMap((name) => {

@@ -1,5 +1,5 @@
 /** The messages between the invitation page and the node that it runs in a Web Worker (apps/tab). */
-import type { ProjectView } from '@askee/client'
+import type { ConsentPreviewView, ProjectView } from '@askee/client'
 import type { Milliseconds } from '@askee/core'
 
 /** What the visitor agreed to. */
@@ -55,9 +55,25 @@ export interface TabStatus {
   readonly consent: { readonly expires: number; readonly changed: number; readonly renewalsLeft: number }
 }
 
+/** An invitation as the visitor reviews it. */
+export interface TabTerms {
+  /** The consent text. */
+  readonly terms: string
+  /** How the terms differ from those that the visitor agreed to before. */
+  readonly differences: NonNullable<ConsentPreviewView['differences']>
+  /** A task's share of memory for each number of processors on offer, from one up. */
+  readonly taskMemoryBytes: readonly number[]
+}
+
 export type TabCommand =
   | { readonly type: 'load'; readonly pageUrl: string }
-  | { readonly type: 'review'; readonly manifest: string; readonly isDomainConfirmed: boolean }
+  | {
+      readonly type: 'review'
+      readonly manifest: string
+      readonly isDomainConfirmed: boolean
+      /** The manifest that the visitor agreed to before. */
+      readonly earlier: string | undefined
+    }
   | { readonly type: 'policy'; readonly policy: TabPolicy }
   | {
       readonly type: 'start'
@@ -69,8 +85,7 @@ export type TabCommand =
   | { readonly type: 'revoke' }
 
 export type TabEvent =
-  /** `taskMemoryBytes` has a task's share of memory for each number of processors on offer, from one up. */
-  | { readonly type: 'terms'; readonly terms: string; readonly taskMemoryBytes: readonly number[] }
+  | ({ readonly type: 'terms' } & TabTerms)
   | { readonly type: 'status'; readonly status: TabStatus }
   | { readonly type: 'failed'; readonly code: string; readonly message: string }
   | { readonly type: 'revoked' }

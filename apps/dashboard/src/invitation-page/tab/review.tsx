@@ -2,12 +2,15 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ErrorAlert, Headline } from '../../components/basics.tsx'
 import { Button, Choice } from '../../components/controls.tsx'
+import { WiderTerms } from '../../components/differences.tsx'
 import { messages, requesterName } from '../../i18n/index.ts'
 import { tabMessages as text } from '../messages.ts'
 import { ProjectPicture } from '../project.tsx'
 import { FullTerms, ShortTerms } from '../terms.tsx'
 import type { VerifiedInvitation } from '../verify.ts'
 import { BatteryRow } from './battery.tsx'
+import { readEarlierChoice } from './earlier.ts'
+import type { TabTerms } from './protocol.ts'
 import type { TabSession } from './session.ts'
 import { eraseStorage, listStorageNames } from './storage.ts'
 
@@ -30,13 +33,20 @@ export function TabOffer({ session, invitation, isLoading }: Props & { isLoading
 }
 
 /** The terms, and the visitor's decision. */
-export function TabReview(props: Props & { terms: string; taskMemoryBytes: readonly number[] }): JSX.Element {
-  const { session, terms, taskMemoryBytes } = props
+export function TabReview(props: Props & TabTerms): JSX.Element {
+  const { session, terms, differences, taskMemoryBytes } = props
   const maxProcessors = taskMemoryBytes.length
   const { manifest, signed, secret, isDomainConfirmed } = props.invitation
   const whole = navigator.hardwareConcurrency
-  const [processors, setProcessors] = useState(Math.ceil(maxProcessors / 2))
-  const [worksOnBattery, setWorksOnBattery] = useState(false)
+  const earlier = readEarlierChoice()
+  const [processors, setProcessors] = useState(
+    Math.min(maxProcessors, earlier?.processors ?? Math.ceil(maxProcessors / 2)),
+  )
+  const [worksOnBattery, setWorksOnBattery] = useState(earlier?.worksOnBattery ?? false)
+  const more =
+    earlier && processors > earlier.processors
+      ? [`${text.processors} ${earlier.processors} → ${processors}`]
+      : []
   const options = Array.from(
     { length: maxProcessors },
     (_, i) => [i + 1, text.outOf({ part: i + 1, whole })] as const,
@@ -59,6 +69,7 @@ export function TabReview(props: Props & { terms: string; taskMemoryBytes: reado
         />
         <BatteryRow checked={worksOnBattery} onChange={setWorksOnBattery} />
       </ul>
+      <WiderTerms of={differences} others={more} />
       <div class="acts impartial decision">
         <Button text={text.decline} class="button" onClick={() => session.decline()} />
         <Button text={text.agree} class="button" onClick={agree} />

@@ -1,6 +1,7 @@
 import { AskeeError, errorCode, errorText } from '@askee/core'
 import { type PauseReason, watchConditions } from './conditions.ts'
-import type { TabAgreement, TabCommand, TabEvent, TabStatus } from './protocol.ts'
+import { readEarlierChoice, rememberChoice } from './earlier.ts'
+import type { TabAgreement, TabCommand, TabEvent, TabStatus, TabTerms } from './protocol.ts'
 import {
   eraseStorage,
   hasEnded,
@@ -30,7 +31,7 @@ export interface Contributed {
 export type TabState =
   | { readonly step: 'offer' | 'loading' | 'starting' | 'elsewhere' | 'erasing' }
   | { readonly step: 'erased'; readonly last: Contributed | undefined }
-  | { readonly step: 'review'; readonly terms: string; readonly taskMemoryBytes: readonly number[] }
+  | ({ readonly step: 'review' } & TabTerms)
   | (Contributed & {
       readonly step: 'helping'
       readonly pause: PauseReason | 'paused' | undefined
@@ -82,7 +83,7 @@ export class TabSession {
   review(manifest: string, isDomainConfirmed: boolean): Promise<void> {
     return this.#attempt('loading', async () => {
       await this.#load()
-      this.#send({ type: 'review', manifest, isDomainConfirmed })
+      this.#send({ type: 'review', manifest, isDomainConfirmed, earlier: readEarlierChoice()?.manifest })
     })
   }
 
@@ -91,7 +92,7 @@ export class TabSession {
     this.#init.onChange({ step: 'offer' })
   }
 
-  agree(agreement: TabAgreement, worksOnBattery = false): Promise<void> {
+  agree(agreement: TabAgreement, worksOnBattery: boolean): Promise<void> {
     const { storage } = this.#init
     return this.#attempt('starting', async () => {
       // Another tab may have agreed meanwhile.
@@ -156,6 +157,7 @@ export class TabSession {
   end(): Promise<void> {
     const { storage, onChange } = this.#init
     this.#ending ??= this.#attempt('erasing', async () => {
+      this.#rememberChoice()
       markEnded(storage)
       // Another tab that runs the node sees the mark, revokes the consent and releases the lock.
       await this.#acquireLock()
@@ -184,8 +186,18 @@ export class TabSession {
     const agreement = readSettings(storage)?.agreement
     this.#terminate()
     // If the erasure fails, the page offers it again.
-    if (FINAL_FAILURES.test(code)) await this.#erase().catch(() => undefined)
+    if (FINAL_FAILURES.test(code)) {
+      this.#rememberChoice()
+      await this.#erase().catch(() => undefined)
+    }
     onChange({ step: 'failed', code, message, hasData: hasStorage(storage), agreement, last: this.#last })
+  }
+
+  #rememberChoice(): void {
+    const settings = readSettings(this.#init.storage)
+    if (settings === undefined) return
+    const { manifest, processors } = settings.agreement
+    rememberChoice({ manifest, processors, worksOnBattery: settings.worksOnBattery === true })
   }
 
   async #erase(): Promise<void> {

@@ -10,6 +10,7 @@ import { FullTerms } from '../terms.tsx'
 import type { VerifiedInvitation } from '../verify.ts'
 import { BatteryRow } from './battery.tsx'
 import { describeTotals, TabContribution } from './contribution.tsx'
+import { readEarlierChoice } from './earlier.ts'
 import type { TabSession, TabState } from './session.ts'
 
 type Helping = Extract<TabState, { step: 'helping' }>
@@ -119,7 +120,7 @@ function NextStep({ session, state, invitation }: Props): JSX.Element | null {
     <Button
       text={text.again(span(manifest.lifetime_s * 1000))}
       class="button"
-      onClick={once(() => session.agree(earlier))}
+      onClick={once(() => session.agree(earlier, readEarlierChoice()?.worksOnBattery ?? false))}
     />
   )
 }
