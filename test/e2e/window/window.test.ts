@@ -242,7 +242,8 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
       new MutationObserver((_, observer) => {
         if (!document.body.textContent.includes('Count coins.')) return
         observer.disconnect()
-        for (const button of document.querySelectorAll('.answer button:not(:first-child)')) button.click()
+        for (const button of document.querySelectorAll('.answer button'))
+          if (/Agree|Try/.test(button.textContent)) button.click()
         resolve()
       }).observe(document.body, { childList: true, subtree: true, characterData: true })
       location.hash = 'join/' + encodeURIComponent('${other.link}')
@@ -263,14 +264,14 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     await page.waitForSelector('button:text-is("Agree"):enabled')
     await page.evaluate(`(async () => {
       const choice = document.getElementById('limit-cpuPercentMax')
-      choice.selectedIndex = 2
+      choice.selectedIndex = 3
       choice.dispatchEvent(new Event('change', { bubbles: true }))
       await new Promise((resolve) => setTimeout(resolve))
       ;[...document.querySelectorAll('button')].find((one) => one.textContent === 'Agree').click()
     })()`)
     await page.waitForSelector('h1:has-text("Your computer waits")')
     const live = (await volunteer.client.consents()).filter((consent) => consent.live)
-    expect(live).toMatchObject([{ limits: { cpuPercentMax: 25 } }])
+    expect(live).toMatchObject([{ limits: { cpuPercentMax: 10 } }])
     await volunteer.client.revokeAll('a test')
   })
 
