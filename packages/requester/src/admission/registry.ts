@@ -292,13 +292,8 @@ export class AdmissionRegistry implements Admission {
     next: PersonalityClaim,
     previous?: PersonalityClaim,
   ): ReplacementOutcome {
-    // A volunteer repeats its notice in case this project was restored. A repetition must not move the standing.
-    const holder = this.#recordOf(this.holderOf(former.node))
-    const valid = personalitiesOf(holder)
-    if (valid.includes(next.personality) || holder.replaced?.includes(former.personality)) {
-      if (!valid.includes(former.personality)) return 'voided'
-      if (holder.isForgotten || this.holderOf(former.node) !== former.node) return 'shared'
-    }
+    const repeated = this.#mover.answerRepetition(former, next)
+    if (repeated !== undefined) return repeated
     this.identify(former, previous)
     const outcome = this.#mover.replace(former, next, previous)
     // The change triggers a backup.
