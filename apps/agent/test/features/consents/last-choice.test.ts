@@ -9,7 +9,9 @@ import type { Random } from '@askee/core'
 import { chooseCaseCount, seededRandom } from '@askee/core/testing'
 import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import { expect, it, onTestFinished } from 'vitest'
-import { type Computer, Neighborhood } from '../../../../cli/src/simulate/design/lost-computer.ts'
+import { Neighborhood } from '../../../../cli/src/simulate/design/lost-computer.ts'
+
+type Computer = Awaited<ReturnType<Neighborhood['start']>>
 
 const NAME = 'Kitchen'
 const LABEL = 'Spare laptop'
