@@ -4,6 +4,7 @@ Tests the hard cases of sending code in the real sandbox, for `npm run test:plat
 They need the `askee` command.
 """
 
+import os
 import pathlib
 import subprocess
 import sys
@@ -20,7 +21,9 @@ class HardCases(unittest.TestCase):
     def test_they_give_their_native_values(self):
         with tempfile.TemporaryDirectory() as folder:
             write_modules(folder, {"main": hard_cases.build_script(), **hard_cases.MODULES})
-            printed = subprocess.check_output([sys.executable, "main.py"], cwd=folder, text=True)
+            # The cases have the latest syntax, while the platform test's packages need an older Python.
+            env = os.environ | {"PYTHONPATH": str(pathlib.Path(__file__).resolve().parents[2] / "src")}
+            printed = subprocess.check_output(["python3", "main.py"], cwd=folder, env=env, text=True)
         self.assertEqual(printed, "[]\n")
 
 
