@@ -34,7 +34,6 @@ import {
   isOnlyForgotten,
   isOnlyPublicMember,
   type MemberRecord,
-  personalitiesOf,
 } from './member.ts'
 import { StandingMover } from './standing-mover.ts'
 import { AdmissionStore } from './store.ts'

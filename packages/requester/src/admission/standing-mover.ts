@@ -105,6 +105,19 @@ export class StandingMover {
   }
 
   /**
+   * A volunteer repeats its replacement in case this project was restored, which must not move the standing.
+   * @returns the outcome, or undefined if the replacement has yet to be made
+   */
+  answerRepetition(former: PersonalityClaim, next: PersonalityClaim): ReplacementOutcome | undefined {
+    const node = this.holderOf(former.node)
+    const holder = this.#components.recordOf(node)
+    const valid = personalitiesOf(holder)
+    if (!valid.includes(next.personality) && !holder.replaced?.includes(former.personality)) return undefined
+    if (!valid.includes(former.personality)) return 'voided'
+    return holder.isForgotten || node !== former.node ? 'shared' : undefined
+  }
+
+  /**
    * Voids `former`, and gives its standing to `next`. Once a standing has moved, the owner and a thief look alike, because either
    * may have come to this project first. It then neither works nor moves until the researcher decides.
    */
