@@ -15,7 +15,7 @@ import { type Milliseconds, shellQuote } from '@askee/core'
 import { HOUR } from '@askee/core/units'
 
 /** The terms that a command signs when it gets no option for them. */
-export interface DefaultTerms extends ConsentLimitValues {
+interface DefaultTerms extends ConsentLimitValues {
   readonly kinds: readonly string[]
   readonly data: readonly string[]
   readonly lifetimeMs: Milliseconds
