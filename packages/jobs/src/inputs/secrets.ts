@@ -89,7 +89,8 @@ export async function containsSecret(source: string): Promise<boolean> {
 
 function assignsSecret(text: string, name: string): boolean {
   if (text.matchAll(URL_PASSWORD).some(([, value = '']) => !PLACEHOLDER.test(value))) return true
-  return text.matchAll(ASSIGNMENT).some(({ groups: { password, quote, value = '' } = {} }) => {
+  return text.matchAll(ASSIGNMENT).some(({ groups }) => {
+    const { password, quote, value = '' }: Partial<Record<string, string>> = groups ?? {}
     if (PLACEHOLDER.test(value) || (quote === undefined && /[({[]/.test(value))) return false
     // Texts and vocabularies have the words `token` and `secret` too, but with ordinary values.
     if (password === undefined) return RANDOM_WORD.test(value)
