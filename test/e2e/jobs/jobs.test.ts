@@ -51,6 +51,8 @@ beforeAll(async () => {
   await writeJobProgram(at('fixed.wasm'), 0)
   server = await mesh.host('server', [], { executor: 'portable', storageBytes: 6e6 })
   volunteer = await mesh.host('volunteer', server.addresses, { executor: 'portable', slots: 1 })
+  // An approved volunteer would also compute the jobs with `--admit approved`.
+  await server.client.setAdmission({ mode: 'anyone' })
   await grantTestConsent(volunteer, server)
 })
 afterAll(() => mesh.stop())
