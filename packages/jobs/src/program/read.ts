@@ -13,6 +13,15 @@ export const TEMPLATE_BUILD_COMMANDS = {
 } as const
 
 const MAGIC = [0x00, 0x61, 0x73, 0x6d]
+/** The languages without an interpreter for tasks. A pattern matches a script's extension, or its first line. */
+const LACKING_LANGUAGES = [
+  ['R', /^\.(?:r|rmd)$|\bRscript\b/im],
+  ['Julia', /^\.jl$|\bjulia\b/im],
+  ['MATLAB or Octave', /^\.(?:m|mlx)$|\boctave\b/im],
+  ['Java', /^\.(?:jar|java|class)$/i],
+  ['Stata or SAS', /^\.(?:do|sas)$/i],
+  ['shell scripts', /^\.(?:ba|z)?sh$|^#!.*\b(?:ba|z|da)?sh\b/im],
+] as const
 
 /**
  * Reads a binary WebAssembly module that the user names.
@@ -61,7 +70,13 @@ function explainNonModule(path: string, bytes: Uint8Array): string {
   }
   if (/^\.[cm]?tsx?$/i.test(ext))
     return 'it is TypeScript, which tasks cannot run. Port it to AssemblyScript, a similar language that compiles to WebAssembly: askee new assemblyscript my-task'
-  if (/^\.(py|m?js|lua|rb|pl|r|sh)$/i.test(ext) || (bytes[0] === 0x23 && bytes[1] === 0x21))
+  const firstLine = Buffer.from(bytes.subarray(0, 200)).toString().split('\n')[0] ?? ''
+  const lacking = LACKING_LANGUAGES.find(([, pattern]) =>
+    pattern.test(firstLine.startsWith('#!') ? `${firstLine}\n${ext}` : ext),
+  )
+  if (lacking !== undefined)
+    return `Askee cannot run ${lacking[0]}. Tasks can be in Python, C, C++, Fortran, Rust or Go (askee help researchers/programs#which-languages-work)`
+  if (/^\.(py|m?js|lua|rb|pl)$/i.test(ext) || (bytes[0] === 0x23 && bytes[1] === 0x21))
     return 'it is a script. Run its interpreter, built for WASI, and give it the script (askee help researchers/programs#scripts-and-databases)'
   return 'it does not begin with the bytes 00 61 73 6d. For what a task must be, see askee help reference/determinism; askee wasm check FILE checks one'
 }
