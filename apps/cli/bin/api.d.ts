@@ -69,6 +69,7 @@ export interface JobOptions {
   readonly outputDir?: string
   readonly results?: string | readonly string[]
   readonly return?: readonly string[]
+  readonly template?: readonly string[]
   readonly okExit?: readonly number[]
   readonly memoryMb?: number
   readonly name?: string

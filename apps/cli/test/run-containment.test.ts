@@ -45,13 +45,13 @@ describe.runIf(canContain)('the native run of a script', () => {
     ['os.rename("../task", "../b"); os.symlink(FOLDER, "../task")', 'replaced its folder with a link'],
     ['os.mkdir("/results")', 'not compared with a native run: its containment stopped the script'],
     ['open(os.__file__, "a")', 'not compared with a native run: its containment stopped the script'],
-  ])('CMP-16 sees only Python and the sent files: %s', async (code, expected) => {
+  ])('CMP-25 sees only Python and the sent files: %s', async (code, expected) => {
     vi.stubEnv('LAB_TOKEN', 'secret')
     expect(await (await createFixture()).compare(code)).toContain(expected)
   })
 
   it.each([{}, { compareWith: 'python3' }])(
-    'CMP-16 changes no file and reaches no server, with %o',
+    'CMP-25 changes no file and reaches no server, with %o',
     async (named) => {
       const { at, compare } = await createFixture()
       const server = createServer().listen(0, '127.0.0.1')
@@ -66,7 +66,7 @@ print(socket.socket().connect_ex(("127.0.0.1", ${(server.address() as AddressInf
     },
   )
 
-  it('CMP-16 finds the packages of a virtual environment in the project, but not the project', async () => {
+  it('CMP-25 finds the packages of a virtual environment in the project, but not the project', async () => {
     const { at, write, compare } = await createFixture()
     execFileSync('python3', ['-m', 'venv', '--without-pip', at('.')])
     const folder = execFileSync(at('bin/python'), ['-c', 'import site; print(site.getsitepackages()[0])'])
@@ -82,7 +82,7 @@ print(socket.socket().connect_ex(("127.0.0.1", ${(server.address() as AddressInf
     )
   })
 
-  it('CMP-16 needs --compare-with where the system forbids containment', async () => {
+  it('CMP-25 needs --compare-with where the system forbids containment', async () => {
     const { at, write, compare } = await createFixture()
     mkdirSync(at('bin'))
     write('bin/bwrap', '#!/bin/sh\necho "bwrap: No permissions to create a new namespace" >&2; exit 1')

@@ -87,6 +87,7 @@ const OTHER_SCHEMAS: Record<Exclude<Name, keyof typeof OPTION_RANGES>, z.ZodType
     .array(z.looseObject({ name: z.string().regex(/^[^/\\\0]+$/), values: z.array(text).min(1) }))
     .describe('names such as seed, each with a list of at least one value'),
   task: text,
+  template: paths,
 }
 
 const SCHEMAS = new Map(Object.entries(OTHER_SCHEMAS))

@@ -75,6 +75,8 @@ export class CommonFiles {
   readonly inline: readonly ProgramFile[]
   /** The user's files, without duplicates. */
   readonly files: readonly MountedFile[]
+  /** The paths in a task of the named folders from which no file is sent. */
+  readonly emptyFolders: readonly string[]
   /** Those that are the script or its local modules. */
   readonly code: readonly MountedFile[]
   /** The absolute paths of the single tasks' inputs. */
@@ -163,6 +165,13 @@ export class CommonFiles {
       this.#paths.set(source, path || '.')
     }
     this.files = files
+    const parents = new Set(
+      files.flatMap(({ path }) => [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index))),
+    )
+    this.emptyFolders = [...named, ...folders].flatMap((typed) => {
+      const path = this.#paths.get(resolve(typed)) ?? '.'
+      return path !== '.' && !parents.has(path) && !this.has(path) ? path : []
+    })
     const all = init.isFunction
       ? files
       : [...files, ...this.#baseNames(new Set(named.map((path) => resolve(path))))]

@@ -99,7 +99,7 @@ function reportUnknownName(name: string, parameters: readonly string[], emit: Em
 }
 
 /** Finds a parameter by exact name, normalized name or 1-based position. Returns -1 if there is none. */
-function indexOfParameter(name: string, parameters: readonly string[]): number {
+export function indexOfParameter(name: string, parameters: readonly string[]): number {
   const spelling = parameters.includes(name) ? String : normalizeColumnName
   const found = parameters.flatMap((one, i) => (spelling(one) === spelling(name) ? i : []))
   if (found.length > 1)

@@ -5,6 +5,13 @@ import { usageError } from '../errors.ts'
 import { type Emit, warning } from '../events.ts'
 import { readFileArgument } from '../inputs/files.ts'
 import { findInputs, type InputFile, type InputOptions } from '../inputs/find.ts'
+import {
+  bindTemplates,
+  type FileTemplates,
+  findTemplateNames,
+  listUsedParameters,
+  readTemplates,
+} from '../parameters/file-template.ts'
 import { findReferencedFiles, LIKE_A_PATH, reportMissingFiles } from '../parameters/files.ts'
 import { checkStrayRows } from '../parameters/rows.ts'
 import { checkSweep, MAX_JOBS, type ParameterSweep, reuseSpellings } from '../parameters/sweep.ts'
@@ -40,6 +47,8 @@ export interface JobOptions extends InputOptions, TableOptions {
   readonly sweep?: readonly ParameterSweep[]
   /** Whether a comma in a number such as 0,5 is a decimal separator. If undefined, ambiguous numbers are refused. */
   readonly decimalComma?: boolean
+  /** Files that each task gets with its values filled in, and the tasks' own files under fixed names. */
+  readonly template?: readonly string[]
   readonly placeholder: string
   readonly results?: string | readonly string[]
 }
@@ -70,6 +79,7 @@ export interface JobList {
   /** The parameter names: first the table's columns, then the sweeps. */
   readonly parameters: readonly string[]
   readonly jobs: readonly JobDefinition[]
+  readonly fileTemplates: FileTemplates
 }
 
 /**
@@ -86,7 +96,8 @@ export async function generateJobs(
   const { params, sweep: sweeps = [], placeholder, literal } = options
   if (!literal) for (const sweep of sweeps) checkSweep(sweep, words, emit)
   const inputs = await findInputs(options, context)
-  const wanted = findPlaceholderNames(words)
+  const sources = await readTemplates(options.template ?? [], context.root)
+  const wanted = [...findPlaceholderNames(words), ...findTemplateNames(sources)]
   const table =
     params === undefined
       ? undefined
@@ -95,7 +106,8 @@ export async function generateJobs(
   const parameters = [...columns, ...sweeps.map(({ name }) => name)]
   const templates = words.map((word) => parseTemplate(word, placeholder, parameters, emit))
   const fields = listTemplateFields(templates)
-  const used = new Set(fields.map(({ source }) => source))
+  const fileTemplates = bindTemplates(sources, parameters)
+  const used = new Set([...fields.map(({ source }) => source), ...listUsedParameters(fileTemplates)])
   if (used.has('input') && isParameterUsedAsInput(options, parameters)) used.add(0)
   const isColumn = (name: string): boolean =>
     columns.map(normalizeColumnName).includes(normalizeColumnName(name))
@@ -147,7 +159,7 @@ export async function generateJobs(
   const jobs = inputs.flatMap((input, i) =>
     choices.map((choice, k) => ({ ...choice, input, number: i * choices.length + k + 1 })),
   )
-  return { parameters, jobs }
+  return { parameters, jobs, fileTemplates }
 }
 
 /** Returns the labels of the tasks that earlier runs submitted for this output folder. */

@@ -9,6 +9,7 @@ import type { CommonFiles } from '../inputs/common-files.ts'
 import { tryStat } from '../inputs/files.ts'
 import { createInputReader } from '../inputs/find.ts'
 import { createDuplicatePathError, toTaskPath, walkFiles } from '../inputs/task-paths.ts'
+import { type FileTemplates, fillFile, type RenamedFile } from '../parameters/file-template.ts'
 import {
   type ArgumentTemplate,
   fillTemplate,
@@ -40,6 +41,7 @@ export interface TaskCommandBuilderInit {
   /** The patterns of `--results` and `--return`. */
   readonly results?: readonly string[] | undefined
   readonly returns?: readonly string[] | undefined
+  readonly fileTemplates: FileTemplates
   readonly common: CommonFiles
   readonly context: JobContext
   readonly readsFileTimes?: boolean
@@ -56,6 +58,8 @@ export interface TaskCommand {
   readonly inputPaths: readonly string[]
   /** The files and folders that the task's parameters refer to, as a map from task path to local path. */
   readonly attached: ReadonlyMap<string, string>
+  /** The text of each parameter, which for a file is its path in the task. */
+  readonly values: readonly string[]
   /** The files that the task is expected to write. */
   readonly returns: readonly string[]
 }
@@ -80,6 +84,9 @@ export class TaskCommandBuilder {
   readonly location: string
   readonly common: CommonFiles
   readonly parameters: readonly string[]
+  /** The paths in a task of the files that are filled in, and their local paths. */
+  readonly templatePaths: readonly string[]
+  readonly templateSources: readonly string[]
   /** Identifies what the program can see of the order of its files' times. Empty if that is nothing. */
   readonly identifyFileOrder: (files: readonly ProgramFile<unknown>[]) => string
   readonly #init: TaskCommandBuilderInit
@@ -103,6 +110,8 @@ export class TaskCommandBuilder {
     this.location = resolve(init.context.root, this.name)
     this.common = init.common
     this.parameters = init.parameters
+    this.templatePaths = init.fileTemplates.filled.map(({ path }) => path)
+    this.templateSources = init.fileTemplates.filled.map(({ source }) => source)
     this.identifyFileOrder = init.readsFileTimes ? createOrderIdentifier(init.common.times) : () => ''
     this.#args = init.args.map((word) => parse(init.common.translate(word)))
     this.#env = Object.entries(init.env).map(([name, value]) => [name, parse(init.common.translate(value))])
@@ -139,13 +148,17 @@ export class TaskCommandBuilder {
       input.path === null
         ? 'stdin'
         : (hasModifiers && toTaskPath(input.path, context.root)) || basename(input.path)
-    const attached = new Map<string, string>()
+    const { renamed } = this.#init.fileTemplates
+    const attached = new Map(renamed.map((one) => [one.path, this.#findRenamed(one, input.path, cells)]))
     const isInputName = (path: string, file: string): boolean =>
       this.#inputFields.length > 0 && file !== input.path && [name, posix.basename(name)].includes(path)
     const values = {
       input: name,
       number,
-      parameters: cells.map((cell, i) => this.#attach(cell, i, attached, isInputName)),
+      parameters: cells.map((cell, i) => {
+        const fixed = renamed.find(({ from }) => from === i)
+        return fixed?.path ?? this.#attach(cell, i, attached, isInputName)
+      }),
     }
     const args = this.#args.map((template) => fillTemplate(template, values))
     const env = Object.fromEntries(this.#env.map(([key, template]) => [key, fillTemplate(template, values)]))
@@ -154,7 +167,8 @@ export class TaskCommandBuilder {
     const inputPaths = [...new Set([name, posix.basename(name)])].filter(
       (path) => isMentioned(path) && (path === name || !isNamed),
     )
-    if (input.isFolder === true && inputPaths.length === 0) {
+    const isRenamed = renamed.some(({ from }) => from === 'input')
+    if (input.isFolder === true && inputPaths.length === 0 && !isRenamed) {
       throw usageError(
         `${escapeTerminalText(input.path ?? '')} is a folder, which cannot be standard input. Put ${placeholder} among the arguments for one task per folder, or name it with --input-dir for one task per file`,
       )
@@ -163,7 +177,28 @@ export class TaskCommandBuilder {
     const outside = returns.find((path) => /^\/|^\.\.\/|\\/.test(path))
     if (outside !== undefined)
       throw usageError(`--return needs a path inside the task's folder, not ${escapeTerminalText(outside)}`)
-    return { args, env, isPiped: !isNamed && input.isFolder !== true, inputPaths, attached, returns }
+    const isPiped = !isNamed && !isRenamed && input.isFolder !== true
+    return { args, env, isPiped, inputPaths, attached, values: values.parameters, returns }
+  }
+
+  /** @throws AskeeError `cli/usage` if a template does not work for a task, so that nothing is sent */
+  checkTemplates(jobs: readonly JobDefinition[]): void {
+    const { filled, renamed } = this.#init.fileTemplates
+    const shared = [...filled, ...renamed].find(({ path }) => this.common.has(path))
+    if (shared !== undefined) throw createDuplicatePathError(shared.path)
+    for (const job of filled.length + renamed.length > 0 ? jobs : []) this.#fillFiles(this.commandOf(job))
+  }
+
+  #fillFiles({ values }: TaskCommand): ProgramFile[] {
+    return this.#init.fileTemplates.filled.map((one) => ({ path: one.path, bytes: fillFile(one, values) }))
+  }
+
+  #findRenamed({ path, from }: RenamedFile, input: string | null, cells: readonly ParameterValue[]): string {
+    const file = from === 'input' ? input : cells[from]?.file
+    if (file) return file
+    const problem =
+      from === 'input' ? '{} stands for an input of --each' : `"${cells[from]?.text}" names no file`
+    throw usageError(escapeTerminalText(`--template: a task has nothing for ${path}: ${problem}`))
   }
 
   destinationsOf(job: JobDefinition): Destination[] {
@@ -278,13 +313,15 @@ export class TaskCommandBuilder {
       ...(isFolder === true ? [] : inputPaths.map((path) => ({ path, bytes, modified: timeOf(source) }))),
       ...brought.map(({ path, source: from }) => ({ path, bytes: open(from), modified: timeOf(from) })),
     ]
-    const files = [...new Map([...own, ...common].map((file) => [file.path, file])).values()]
+    const files = [
+      ...new Map([...own, ...this.#fillFiles(command), ...common].map((file) => [file.path, file])).values(),
+    ]
     const { program } = this.#init
     return {
       args: [...program.args, ...(program.script === undefined ? [] : [program.script]), ...args],
       env: { ...program.env, ...env },
       files,
-      folders: this.#missingFolders(command, files),
+      folders: [...this.#missingFolders(command, files), ...this.common.emptyFolders],
       ...(isPiped && { stdin: bytes }),
       seedParts: [
         bytes,
@@ -311,7 +348,7 @@ export class TaskCommandBuilder {
   reportMissingFiles(job: JobDefinition): void {
     const { args, inputPaths, attached } = this.commandOf(job)
     const { root, emit } = this.#init.context
-    const own = [...inputPaths, ...attached.keys()]
+    const own = [...inputPaths, ...attached.keys(), ...this.templatePaths]
     for (const word of args) {
       const path = posix.normalize(word.replace(/^--?[\w-]+=/, ''))
       const isThere = this.common.has(path) || own.some((one) => `${path}/`.startsWith(`${one}/`))

@@ -84,7 +84,7 @@ export async function planJob(
   // Node replaces the bytes of other encodings, so the program would get another argument.
   const damaged = args.find((word) => word.includes('\u{fffd}'))
   if (damaged !== undefined) throw usageError(`the argument ${escapeTerminalText(damaged)} is not in UTF-8`)
-  const { jobs, parameters } = await generateJobs(options, [...args, ...Object.values(env)], {
+  const { jobs, parameters, fileTemplates } = await generateJobs(options, [...args, ...Object.values(env)], {
     ...context,
     copies,
   })
@@ -92,6 +92,9 @@ export async function planJob(
   const started = await findProgram(program, options, context, inputs)
   const module = await readModule(started.module)
   const isCopy = copies.createFilter(jobs)
+  const { filled, renamed } = fileTemplates
+  // The local file of that name is the template itself, or one case's settings.
+  const replaced = new Set([...filled, ...renamed].map(({ path }) => resolve(context.root, path)))
   const files = {
     names: options.files ?? [],
     absolute: options.absoluteFiles,
@@ -99,7 +102,7 @@ export async function planJob(
     library: started.library,
     outputDir,
     inputs,
-    isOwnOutput: (file: string) => isCopy(file) || isPlainResultsTable(file),
+    isOwnOutput: (file: string) => isCopy(file) || isPlainResultsTable(file) || replaced.has(file),
     followLinks: options.followLinks,
     // The many tasks of a sweep are sent fastest while their inputs fit into the request.
     inlineBytes: parameters.length > 0 ? MAX_INLINE_INPUT_BYTES / 2 : MAX_INLINE_FILE_BYTES,
@@ -114,6 +117,7 @@ export async function planJob(
     isParameterUsedAsInput: isParameterUsedAsInput(options, parameters),
     results,
     returns: options.return,
+    fileTemplates,
     common,
     context,
     // A module names each function that it imports.
@@ -125,9 +129,12 @@ export async function planJob(
       : createProgramCompleter(module),
   })
   invocation.reportMissingFiles(jobs[0] as JobDefinition)
+  invocation.checkTemplates(jobs)
   const isPlain =
     args.length + started.code.length === 0 &&
-    [options.files, options.absoluteFiles, options.env, options.return].every((one) => one === undefined) &&
+    [options.files, options.absoluteFiles, options.env, options.return, options.template].every(
+      (one) => one === undefined,
+    ) &&
     parameters.length === 0
   const source = { path: started.module, module, isPlain, isInterpreter: started.code.length > 0 }
   const isPythonScript = hasStandIns(started.library)
@@ -272,7 +279,7 @@ export interface SentFile {
 export function listSentFiles({
   program,
   packages = [],
-  invocation: { common },
+  invocation: { common, templateSources },
   definitions,
   options,
   context,
@@ -290,6 +297,7 @@ export function listSentFiles({
     options.runtime ?? [],
     [...common.files, ...packages].map(({ source }) => source),
     inline,
+    templateSources,
     own,
     stdin,
   ].flat()

@@ -63,12 +63,13 @@ export class TaskReports {
     const isTested = mayTest && missed.length + listed.length + moved.length + variables.length > 0
     const paths = isTested ? this.#getUnsentPaths() : undefined
     const { inputPaths = [], attached } = paths ? this.#job.invocation.commandOf(task) : {}
+    const own = [...inputPaths, ...(attached?.keys() ?? []), ...this.#job.invocation.templatePaths]
     const reason =
       task.input.isUnreadPipe && report.readEmptyInput
         ? UNREAD_PIPE
         : paths?.judge(
             { ...report, variables: selectSetVariables(variables, Object.keys(process.env)) },
-            { input: task.input.path, own: [...inputPaths, ...(attached?.keys() ?? [])], created },
+            { input: task.input.path, own, created },
           )
     this.#findings.set(task, {
       name: this.#nameOf(resultName),

@@ -29,7 +29,7 @@ function parseName(text: string): string {
 /** The headings in the help of `run` and `submit`, with the options under each. */
 export const JOB_OPTION_GROUPS = {
   'Common options:':
-    '--each --input --params --sweep --files --wait --output-dir --time --memory-mb --name --local --dry-run',
+    '--each --input --params --sweep --template --files --wait --output-dir --time --memory-mb --name --local --dry-run',
   'Inputs and the program:':
     '--input-dir --no-header --decimal-comma --no-decimal-comma --literal --placeholder --absolute-files --absent --follow-links --env --runtime',
   'Where results go:': '--results --return',

@@ -68,6 +68,11 @@ export function runProgramCommand(): Command {
       'NAME=VALUES: one task per value, as in seed=1..1000 or rate=0.1,0.2; can be repeated',
       parseSweepOption,
     )
+    .option(
+      '--template <file>',
+      'a settings file that each task gets with its {NAME} filled in. FILE=NAME renames it, and {COLUMN}=NAME renames the file of a row; can be repeated',
+      collectOptionValues,
+    )
     .option('--decimal-comma', 'pass a cell such as 0,5 as 0.5')
     .option('--no-decimal-comma', 'pass such a cell as it is')
     .option(
@@ -240,7 +245,7 @@ function printTaskCommands(planned: PlannedJob): void {
     const source = job.input.path === null ? undefined : relative('.', job.input.path) || '.'
     const files = [
       ...(source !== undefined && inputPaths.length > 0 ? [source] : []),
-      ...[...attached.values()].map((path) => relative('.', path)),
+      ...[...attached.values(), ...invocation.templateSources].map((path) => relative('.', path)),
     ]
     const words = [
       ...Object.entries(env).map(([name, value]) => `${name}=${quoted(value)}`),
