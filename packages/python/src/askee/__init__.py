@@ -2,6 +2,7 @@
 
 from ._campaign import Campaign, Result
 from ._client.executor import Executor
+from ._client.pool import Pool
 from ._client.record import record, verify
 from ._client.record_listing import RecordListing
 from ._client.results import Results
@@ -18,6 +19,7 @@ __all__ = [
     "Executor",
     "File",
     "Model",
+    "Pool",
     "RecordListing",
     "RemoteError",
     "Result",
