@@ -160,7 +160,9 @@ const CADICAL: ThirdPartyProgram = {
   name: 'cadical',
   source: { name: 'cadical' },
   // Its configure script runs the programs that it compiles, so that step uses this machine's compiler.
-  buildCommand: ({ cxx }) => `./configure && make CXX="${cxx}" cadical`,
+  // Its radix sort shifts a mask out of a size_t at the end of its loop, and then does not use it.
+  buildCommand: ({ cxx }) =>
+    `./configure && make CXX="${cxx}${cxx.startsWith('askee') ? ' -fno-long-checks' : ''}" cadical`,
   executable: 'build/cadical',
   debianBinary: 'usr/bin/cadical',
   job: (scale) => ({
