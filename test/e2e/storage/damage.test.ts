@@ -58,8 +58,8 @@ describe('a damaged data directory', { timeout: 300_000 }, () => {
     })
     expect(damage.map(({ file, outcome }) => [file, outcome])).toEqual([
       ...restored.map((file) => [file, 'restored']),
-      ['personality.db', 'rebuilt'],
       [RULES, 'restored'],
+      ['personality.db', 'rebuilt'],
     ])
   })
 
