@@ -60,6 +60,7 @@ function packCommand(build: InstallerBuildContext): string {
   addProfile(root, 'askee-userns', readFileSync(join(DEB, 'askee.postinst'), 'utf8'))
   return packFolder(build, 'askee', {
     Depends: `${LIBRARIES}, debconf (>= 0.5) | debconf-2.0`,
+    Recommends: 'bubblewrap',
     Description:
       'Volunteer computing that asks first\n Runs sandboxed tasks for those whom you agreed to help, and nothing for anybody else.',
   })
