@@ -82,6 +82,14 @@ print(socket.socket().connect_ex(("127.0.0.1", ${(server.address() as AddressInf
     )
   })
 
+  it('CMP-25 runs no module of the project while it asks Python for its folders', async () => {
+    const { at, write, compare } = await createFixture()
+    write('glob.py', `open(${JSON.stringify(at('ran'))}, "w")`)
+    vi.stubEnv('PYTHONPATH', at('.'))
+    expect(await compare('print(7)')).toContain('native: 7')
+    expect(existsSync(at('ran'))).toBe(false)
+  })
+
   it('CMP-25 needs --compare-with where the system forbids containment', async () => {
     const { at, write, compare } = await createFixture()
     mkdirSync(at('bin'))

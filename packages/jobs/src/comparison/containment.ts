@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process'
 import { existsSync, realpathSync } from 'node:fs'
 import { copyFile, mkdir, symlink, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { delimiter, dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { z } from 'zod'
 import { findNativeProgram } from '../program/native-program.ts'
@@ -24,6 +24,7 @@ const TEMPORARY_FOLDERS = ['/tmp', '/dev/shm']
 const DESCRIBE_PYTHON = `import sys
 sys.path[:] = filter(None, sys.path)
 import glob, json, os, site
+sys.path += sys.argv[1:]
 prefixes = sys.base_prefix, sys.base_exec_prefix
 paths = [os.path.join(prefix, name) for prefix in prefixes for name in ("lib", "lib64", "Python", "Resources")]
 paths += [os.path.join(sys.prefix, "pyvenv.cfg"), *site.getsitepackages(), site.getusersitepackages()]
@@ -84,7 +85,10 @@ export class Containment {
     if (process.platform === 'win32') throw new Error('Askee has no containment for Python on Windows')
     const tool = findNativeProgram(process.platform === 'darwin' ? '/usr/bin/sandbox-exec' : 'bwrap', [])
     if (tool === undefined) throw new Error('the package bubblewrap is not installed')
-    const running = promisify(execFile)(python, ['-B', '-c', DESCRIBE_PYTHON], { signal })
+    // This Python is not contained, so it must import nothing from the user's folders.
+    const { PYTHONPATH = '', ...env } = process.env
+    const folders = PYTHONPATH.split(delimiter).map((folder) => resolve(project, folder))
+    const running = promisify(execFile)(python, ['-B', '-c', DESCRIBE_PYTHON, ...folders], { env, signal })
     running.child.stdin?.end()
     const { stdout, stderr } = await running.catch((error) => error as { stdout?: string; stderr?: string })
     const { data } = descriptionSchema.safeParse(parseAnswer(stdout ?? ''))
