@@ -187,8 +187,6 @@ async function admissionNotes(client: ControlClient, invitation: OwnInvitationVi
   const mode = await readAdmissionMode(client)
   const isPrivate = invitation.private !== undefined
   const isEnough = mode === 'anyone' || mode === 'any-invitation' || (mode === 'invited' && isPrivate)
-  const hasPublic =
-    isPrivate && mode === 'any-invitation' && (await client.invitations()).some((one) => !one.private)
   const notes = [
     mode !== 'any-invitation' &&
       `${mode === 'anyone' && isPrivate ? 'warning: ' : ''}${describeAdmission(mode)}`,
@@ -196,8 +194,9 @@ async function admissionNotes(client: ControlClient, invitation: OwnInvitationVi
       !isPrivate &&
       'Whoever has this invitation can join, and so read your programs and data.',
     isPrivate && 'This link is a secret: send it only to those who may read your data.',
-    hasPublic &&
-      'Your public invitations admit computers too. To accept only private ones: askee volunteers admit invited',
+    mode === 'any-invitation' &&
+      isPrivate &&
+      'Computers that join, or have joined, with a public invitation or a file can read it too. To shut them out: askee volunteers admit invited',
     !isEnough && 'This invitation alone admits no computer. See who has asked: askee volunteers',
   ]
   return notes.flatMap((note) => (note ? makeCommandsPasteable(note) : []))
