@@ -60,7 +60,7 @@ export type { JobHost } from './host.ts'
 export { CommonFiles } from './inputs/common-files.ts'
 export { readFileArgument, tryStat } from './inputs/files.ts'
 export { expandInputs, listNamedPaths } from './inputs/patterns.ts'
-export { refusePrivateInputs } from './inputs/private-files.ts'
+export { refusePrivateInputs, undoExpansions } from './inputs/private-files.ts'
 export {
   type CampaignOptions,
   DEFAULT_COMPARE_TIME,

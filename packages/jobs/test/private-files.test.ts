@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeEach, expect, it } from 'vitest'
 import { CommonFiles, type CommonFilesInit } from '../src/inputs/common-files.ts'
 import { findInputs } from '../src/inputs/find.ts'
+import { containsSecret } from '../src/inputs/secrets.ts'
 import { context, emit } from './context.ts'
 
 const EXAMPLES: Record<'withheld' | 'sent', Record<string, string>> = JSON.parse(
@@ -94,4 +95,30 @@ it('CMP-25 a pattern or folder of inputs that has such a file is refused, unless
   expect(await count({ each: ['mixed/*.csv', 'mixed/b.csv'] })).toBe(2)
   // In the window, these are the files that were chosen one by one.
   expect(await count({ inputDir: [mixed] }, mixed)).toBe(3)
+})
+
+const HEX = '3f9a'.repeat(8)
+
+it.each([
+  [`WANDB_KEY='${HEX}'`, true],
+  [`wandb.login(key="${HEX}")`, true],
+  [`curl -H "Authorization: Bearer ${HEX}"`, true],
+  ['<password>hunter22</password>', true],
+  ["SECRET_KEY = 'k!3v#p-0q@z_8w(e)r^t&y*u+i=o'", true],
+  [`{"next_token": "${HEX}", "nextPageToken": "${HEX}"}`, false],
+  [`{"key": "${HEX}"},`.repeat(1000), false],
+  ['sorted(rows, key=len); pass', false],
+])('CMP-25 judges the content of case %#', async (text, isSecret) => {
+  expect(await containsSecret(join(write('cases', { 'a.txt': text }), 'a.txt'))).toBe(isSecret)
+})
+
+it('CMP-25 a pattern that the shell has expanded names no file, until one is named again', async () => {
+  write('expanded', { ...MIXED, 'd.csv': '1' })
+  const inFolder = (...names: string[]) => names.map((name) => `expanded/${name}`)
+  const names = inFolder('a.csv', 'b.csv', 'credentials.json', 'd.csv', 'secrets')
+  expect(pathsOf(await find({ names }))).toEqual(inFolder('a.csv', 'd.csv'))
+  expect(pathsOf(await find({ names: inFolder('a.csv', 'b.csv') }))).toHaveLength(2)
+  const findEach = (...each: string[]) => findInputs({ each: inFolder(...each) }, { ...context, root: top })
+  await expect(findEach('a.csv', 'b.csv', 'd.csv')).rejects.toThrow(/key: expanded.b\.csv\./)
+  expect(await findEach('a.csv', 'b.csv', 'd.csv', 'b.csv')).toHaveLength(3)
 })

@@ -19,6 +19,8 @@ const CASES = {
   absolute: `print(open(${JSON.stringify(join(root, 'sent/a.txt'))}).read(), (HERE / "sent/a.txt").read_text())`,
   database: 'import sqlite3; sqlite3.connect("old.db").close(); os.remove("old.db")',
   variable: 'os.getenv("PATH"); os.getenv("NO_SUCH_VARIABLE")',
+  modules: 'import pkgutil, terms; print(list(pkgutil.iter_modules(terms.__path__)))',
+  otherModules: 'import pkgutil, stamp; list(pkgutil.iter_modules([*stamp.__path__, "."]))',
   locale: 'import locale; locale.setlocale(locale.LC_ALL, "")',
   home: 'open(os.path.expanduser("~/table.csv"), "w").close(); open("/tmp/table.csv", "w").close()',
 }
@@ -30,6 +32,8 @@ ${Object.entries(CASES)
 const FILES = {
   's.py': SCRIPT,
   'stamp/__init__.py': 'import datetime\nTODAY = datetime.date.today()',
+  'terms/__init__.py': '',
+  'terms/secret_key_rate.py': 'RATE = 500',
   'sent/a.txt': '7',
   'unsent/b.txt': '8',
   'old.db': '',
@@ -63,6 +67,9 @@ it('WSM-12 a script reports an unsent folder and a lost file, and nothing else',
     expect.stringMatching(/^case=glob: looked for unsent, .* Add --files unsent;/),
     expect.stringMatching(/^case=database: looked for old.db, /),
     expect.stringMatching(/^case=variable: read the environment variable PATH, [^;]*; if /),
+    expect.stringMatching(
+      /^case=modules: listed a folder of modules, but terms.secret_key_rate.py is withheld/,
+    ),
     expect.stringMatching(/^case=home created .* \/tmp\/table.csv/),
   ])
 })

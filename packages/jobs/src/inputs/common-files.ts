@@ -13,7 +13,7 @@ import { createInputReader } from './find.ts'
 import { checkLinks } from './links.ts'
 import { createNamesakeFinder, type NamesakeFinder } from './namesakes.ts'
 import { expandInputs, listNamedPaths } from './patterns.ts'
-import { listFoldersAbove, PrivateFiles } from './private-files.ts'
+import { listFoldersAbove, PrivateFiles, undoExpansions } from './private-files.ts'
 import { createDuplicatePathError, type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
 import { COMMAND_WORDING, FUNCTION_WORDING, type Wording } from './wording.ts'
 
@@ -39,6 +39,8 @@ export interface CommonFilesInit {
   readonly absolute?: readonly string[] | undefined
   /** The user's script and the local modules that it imports. */
   readonly code?: readonly MountedFile[]
+  /** The modules that it may import, but that may hold a secret, by their paths below its folder. */
+  readonly withheldCode?: readonly string[]
   /** The interpreter's standard library. It is always sent in the campaign's image, never inline. */
   readonly library?: readonly MountedFile[] | undefined
   /** The output folder. It is left out when a parent folder is sent to volunteers, because each run changes its content. */
@@ -79,6 +81,7 @@ export class CommonFiles {
   readonly emptyFolders: readonly string[]
   /** Those that are the script or its local modules. */
   readonly code: readonly MountedFile[]
+  readonly withheldCode: readonly string[]
   /** The absolute paths of the single tasks' inputs. */
   readonly inputs: ReadonlySet<string>
   /** The user's files, at every path that they have in a task. */
@@ -116,9 +119,11 @@ export class CommonFiles {
     const code = (init.code ?? []).map(({ source }) => source)
     const others = [...code, ...(init.inputs ?? []), ...(init.absolute ?? [])]
     const isStaged = init.names[0] === '.' && tryStat(fromRoot(context.root, FUNCTION_SCRIPT)) !== undefined
-    const given = init.isFunction
+    const typed = init.isFunction
       ? { named: init.names, searched: [] }
       : listNamedPaths(init.names, context.root)
+    // In the window, the user chooses each file.
+    const given = context.inputRoot === undefined ? undoExpansions(typed) : typed
     const privateFiles = new PrivateFiles({ ...given, named: isStaged ? [] : [...given.named, ...others] })
     const examine = createSkipFilter(init, (source) => privateFiles.examine(source))
     const all = [...files, ...folders, ...others].filter((path) => !privateFiles.examine(path))
@@ -146,6 +151,7 @@ export class CommonFiles {
     this.code = init.code ?? []
     this.inputs = new Set(init.inputs?.map((path) => resolve(path)))
     this.findNamesake = createNamesakeFinder(init.inputs ?? [], root)
+    this.withheldCode = init.withheldCode ?? []
     this.isWithheld = (source) => privateFiles.isWithheld(source)
     this.skips = createSkipFilter(init, this.isWithheld)
     const files = (init.code ?? []).filter(({ path, source }) => this.#add(path, source))

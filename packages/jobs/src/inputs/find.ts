@@ -10,7 +10,7 @@ import { RunRecord, type RunRecordEntry } from '../results/record.ts'
 import { hasTableName, isResultsTable } from '../results/table.ts'
 import { listFolder, tryStat } from './files.ts'
 import { expandInputs, listNamedPaths } from './patterns.ts'
-import { refusePrivateInputs } from './private-files.ts'
+import { refusePrivateInputs, undoExpansions } from './private-files.ts'
 
 /** The path that stands for standard input, also on Windows, which has no such file. */
 const STANDARD_INPUT = '/dev/stdin'
@@ -48,7 +48,7 @@ export async function findInputs(options: InputOptions, context: PlanningContext
   const { root, inputRoot } = context
   const inputs = await listInputs(options, context)
   const paths = inputs.flatMap(({ path }) => path ?? [])
-  const { named, searched } = listNamedPaths(each, root)
+  const { named, searched } = undoExpansions(listNamedPaths(each, root))
   // The window stores the files that were chosen one by one at the top of its folder of inputs.
   const chosen = paths.filter((path) => dirname(path) === inputRoot)
   const given = { named: [...named, ...chosen], searched: [...searched, ...inputDir] }

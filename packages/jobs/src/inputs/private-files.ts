@@ -1,6 +1,6 @@
 /** Keeps the files that may hold a secret out of sent folders, patterns and packages, for programs, scripts and functions. */
 import { readdirSync } from 'node:fs'
-import { dirname, relative, resolve, sep } from 'node:path'
+import { basename, dirname, extname, relative, resolve, sep } from 'node:path'
 import { orUndefined } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { usageError } from '../errors.ts'
@@ -12,6 +12,8 @@ import type { Wording } from './wording.ts'
 
 /** The most paths that a message lists. */
 const MAX_LISTED = 10
+/** Fewer paths than this were probably typed one by one. */
+const MIN_EXPANSION = 3
 
 /**
  * Whether a file or folder is hidden, or named like a key. An empty one reveals nothing, and neither does a pipe.
@@ -33,6 +35,31 @@ async function isPrivateFile(path: string, source: string): Promise<boolean> {
 
 export function* listFoldersAbove(path: string): Generator<string> {
   for (let below = path; dirname(below) !== below; below = dirname(below)) yield dirname(below)
+}
+
+/**
+ * Treats named paths as a pattern's matches if they are all visible entries of a folder, or all with one suffix. A shell or a
+ * script has then expanded `*`, and the user has not chosen them. A path that is named a second time stays named.
+ */
+export function undoExpansions({ named, searched }: NamedPaths): NamedPaths {
+  const counts = Map.groupBy(
+    named.map((path) => resolve(path)),
+    String,
+  )
+  const starts = new Set([...counts.keys(), ...searched.map((path) => resolve(path))])
+  const expanded = new Set<string>()
+  for (const [folder, paths] of Map.groupBy(counts.keys(), dirname)) {
+    const isCovered = [folder, ...listFoldersAbove(folder)].some((one) => starts.has(one))
+    if (paths.length < MIN_EXPANSION || isCovered) continue
+    const names = new Set(paths.map((path) => basename(path)))
+    const visible = orUndefined(() => readdirSync(folder))?.filter((name) => !name.startsWith('.')) ?? []
+    for (const group of [visible, ...Map.groupBy(visible, extname).values()])
+      if (group.length >= MIN_EXPANSION && group.every((name) => names.has(name)))
+        for (const name of group) expanded.add(resolve(folder, name))
+  }
+  const isNamed = (path: string): boolean =>
+    !expanded.has(resolve(path)) || counts.get(resolve(path))?.length !== 1
+  return { named: named.filter(isNamed), searched: [...searched, ...new Set(expanded.values().map(dirname))] }
 }
 
 /** The entries of folders and the matches of patterns that stay on this computer. A path that the user names is never withheld. */
@@ -103,7 +130,7 @@ export async function refusePrivateInputs(
   const shown = privateFiles.list(root)
   if (shown === '') return
   throw usageError(
-    `these inputs may hold a password or key: ${shown}. Leave them out of the pattern or folder. If volunteers may read one, name it as an input too. Nothing was sent.`,
+    `these inputs may hold a password or key: ${shown}. Leave them out of the pattern or folder. If volunteers may read one, name it once more. Nothing was sent.`,
   )
 }
 

@@ -45,6 +45,8 @@ const SUSPICIOUS_NAME =
 const PUBLIC_KEY = /^(?:ssh-|ecdsa-|-----BEGIN (?:CERTIFICATE|PUBLIC KEY))/
 /** A file of this length with a suspicious name counts as a key if it has a `RANDOM_WORD`. */
 const MAX_KEY_FILE_LENGTH = 1024
+/** In a longer file, a field such as `key` more likely identifies a record. */
+const MAX_SETTINGS_LENGTH = 16 * 1024
 const RANDOM_WORD =
   /(?<![a-z\d])(?=[a-z]*\d)(?=\d*[a-z])[a-z\d]{16}|\b[a-f\d]{8}(?:-[a-f\d]{4}){3}-[a-f\d]{12}\b/i
 
@@ -52,7 +54,10 @@ const RANDOM_WORD =
 const PRIVATE_KEY = /-----BEGIN [A-Z ]{0,20}PRIVATE KEY(?: BLOCK)?-----(?:\s|\\[rn]){1,99}[\w+/]{4}/
 /** Matches a setting such as `DB_PASSWORD=value` or `"api_key": "value"`, for which secretlint has no rule. */
 const ASSIGNMENT =
-  /(?:(?<password>pass(?:word|wd|phrase)|(?:db|ftp|mail|smtp|sql)_(?:pass|pwd)|uid=[\w@.-]{1,60}; ?pwd)|secret|token|(?:api|access|secret|private|account|licen[sc]e)[_.-]?key)\\?["']?\]?[ \t]{0,40}(?:[:=]|<-|=>)[ \t]{0,4}(?<quote>\\?["'])?(?<value>[^\s"'\\]{4,2000})/gi
+  /(?:(?<password>pass(?:word|wd|phrase)|(?:db|ftp|mail|smtp|sql)_(?:pass|pwd)|uid=[\w@.-]{1,60}; ?pwd)|(?<strict>secret(?:[_.-]?key)?)|(?<!(?:page|next|cursor|continuation|sync)[_-]?)token|(?:api|access|private|account|licen[sc]e)[_.-]?key|(?<![a-z])(?<vague>key|pass|pwd))\\?["']?\]?[ \t]{0,40}(?:[:=]|<-|=>)[ \t]{0,4}(?<quote>\\?["'])?(?<value>[^\s"'\\]{4,2000})/gi
+/** Matches a password in XML, and a token in an HTTP header. */
+const MARKED_SECRET =
+  /<password>([^\s<]{4,200})<\/|\bauthorization\W{1,6}(?:bearer|token|basic) ([\w.~+/=-]{16,})/gi
 /** Matches the password in a URL. secretlint knows only some schemes, and only passwords without punctuation. */
 const URL_PASSWORD = /[a-z]{3}\d?:\/\/[\w.%-]{0,99}:([^\s/@"',]{3,99})@[a-z\d][a-z\d.-]/g
 /** Matches a value that refers to another, that the reader must replace, or that is a measurement. */
@@ -89,10 +94,14 @@ export async function containsSecret(source: string): Promise<boolean> {
 
 function assignsSecret(text: string, name: string): boolean {
   if (text.matchAll(URL_PASSWORD).some(([, value = '']) => !PLACEHOLDER.test(value))) return true
+  if (text.matchAll(MARKED_SECRET).some(([, one, other]) => !PLACEHOLDER.test(one ?? other ?? '')))
+    return true
   return text.matchAll(ASSIGNMENT).some(({ groups }) => {
-    const { password, quote, value = '' }: Partial<Record<string, string>> = groups ?? {}
+    const { password, strict, vague, quote, value = '' }: Partial<Record<string, string>> = groups ?? {}
     if (PLACEHOLDER.test(value) || (quote === undefined && /[({[]/.test(value))) return false
     // Texts and vocabularies have the words `token` and `secret` too, but with ordinary values.
+    if (vague !== undefined && text.length > MAX_SETTINGS_LENGTH) return false
+    if (strict !== undefined && value.length >= 24 && /\d/.test(value) && !value.includes('://')) return true
     if (password === undefined) return RANDOM_WORD.test(value)
     if (quote !== undefined || SETTINGS_FILE.test(name)) return true
     // In code, a value without quotation marks is a variable, and in data it is a number.

@@ -99,6 +99,7 @@ export async function planJob(
     names: options.files ?? [],
     absolute: options.absoluteFiles,
     code: started.code,
+    withheldCode: started.withheldCode ?? [],
     library: started.library,
     outputDir,
     inputs,

@@ -18,6 +18,8 @@ export interface ProgramToRun extends InterpreterRuntime {
   readonly code: readonly MountedFile[]
   /** The files of the installed packages that the script needs. They are part of `library` too. */
   readonly packages: readonly MountedFile[]
+  /** The local modules that the script may import, but that may hold a secret. */
+  readonly withheldCode?: readonly string[]
 }
 
 /**
@@ -65,5 +67,5 @@ export async function findProgram(
     ),
   ])
   const complete = withPackages({ ...runtime, ...(hasStandIns && addStandIns(runtime)) }, packages)
-  return { ...complete, script, code, packages }
+  return { ...complete, script, code, packages, withheldCode: found?.withheld ?? [] }
 }

@@ -31,6 +31,8 @@ interface ScriptFiles {
   /** The script, followed by its local modules. The tasks' keys depend on their order. */
   readonly sources: readonly Source[]
   readonly packages: InstalledPackages['files']
+  /** The modules that the script may import, but that may hold a secret. */
+  readonly withheld: string[]
   readonly wantsAdvice: boolean
 }
 
@@ -114,8 +116,8 @@ export async function findScriptAndImports(
     }
     for (const path of await own.choose()) if (!files.has(path)) files.set(path, required.has(path))
   }
-  const withheld = await own.describeWithheld()
-  if (withheld.length > 0) emit(note('sent-packages', withheld.join('. ')))
+  const { withheld, sentences } = await own.describeWithheld()
+  if (withheld.length > 0) emit(note('sent-packages', sentences.join('. ')))
   const imports = isFunctionScript ? [] : foreign
   const present = [...(available ?? []), ...seen]
   const packages = await findPackages(
@@ -126,7 +128,7 @@ export async function findScriptAndImports(
   const formats = limits.formats.filter(({ reader }) => wantsAdvice && seen.has(reader))
   warnAboutFormats([...inputs], formats, emit)
   const ordered = [...new Set([script, ...own.candidates])].flatMap((path) => sources.get(path) ?? [])
-  return { sources: ordered, packages: packages.files, wantsAdvice }
+  return { sources: ordered, packages: packages.files, withheld, wantsAdvice }
 }
 
 function checkRunnable({ label, error, checks, isUtf16, isRejected }: Source, emit: Emit): void {

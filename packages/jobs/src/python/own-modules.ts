@@ -111,13 +111,14 @@ export class OwnModules {
     for (const one of withParents(name)) this.#needed.add(one)
   }
 
-  /** Returns the sentences that name the withheld modules. */
-  async describeWithheld(): Promise<string[]> {
+  /** Returns the withheld modules' paths below the script's folder, and the sentences that name them. */
+  async describeWithheld(): Promise<{ withheld: string[]; sentences: string[] }> {
     const files = [...this.#modules]
       .filter(([source, { name }]) => this.#verdicts.get(source) && !this.#needed.has(name))
       .map(([source, { path }]) => [path, source] as const)
     const guessed = files.map(([path]) => path)
-    return (await withholdFromPackages({ files, named: [], guessed }, COMMAND_WORDING)).sentences
+    const { sentences } = await withholdFromPackages({ files, named: [], guessed }, COMMAND_WORDING)
+    return { withheld: guessed, sentences }
   }
 }
 

@@ -36,6 +36,8 @@ const MAX_MOVED_FILES = 10_000
 const MAX_CAUSES = 3
 /** A volunteer may report any text as a name. */
 const VARIABLE_NAME = /^[A-Za-z_]\w*$/
+/** Python reports this as the pattern of a listing that seeks only modules. */
+const MODULE_PATTERN = ':modules'
 /** Python reports this name if code lists the variables. */
 const ALL_VARIABLES = 'os.environ'
 const CREATED = 'The task then created it. If it is an old output, move it away'
@@ -250,6 +252,13 @@ export class UnsentPaths {
   #explainListed(reported: string, { own = [], created }: TaskFiles): string | undefined {
     const [, listed = reported, pattern] = /^(.+)\/\/(.+)$/s.exec(reported) ?? []
     const inTask = toTaskName(listed)
+    const module =
+      pattern === undefined || pattern === MODULE_PATTERN ? this.#findWithheldModule(inTask) : undefined
+    if (module !== undefined) {
+      const { quote, nameModule } = this.#common.wording
+      return `listed a folder of modules, but ${quote(module)} ${WITHHELD} ${nameModule(packageOf(module))}`
+    }
+    if (pattern === MODULE_PATTERN) return undefined
     if (own.some((path) => `${inTask}/`.startsWith(`${path}/`))) return undefined
     const ownPaths = new Set([...own, ...created])
     const ownFolders = new Set([...ownPaths].flatMap(withFolders))
@@ -265,6 +274,23 @@ export class UnsentPaths {
     }
     if (toRelative(listed) !== '.') return undefined
     return getOrInsert(this.#intruders, pattern ?? '*', () => this.#explainMoved(pattern ?? '*'))
+  }
+
+  /** Returns the path, below a folder of `sys.path`, of a withheld module that this folder of a task lacks. */
+  #findWithheldModule(inTask: string): string | undefined {
+    const code = this.#code
+    const [withheld, home] =
+      code.type === 'function'
+        ? [code.withheld, CODE_FOLDER]
+        : [this.#common.withheldCode, posix.dirname(this.#common.code[0]?.path ?? '')]
+    return withheld.find((path) => {
+      const isMissing = path.endsWith('.py') && !this.#common.has(posix.join(home, path))
+      return (
+        isMissing &&
+        posix.dirname(posix.join(home, path)) === posix.normalize(inTask) &&
+        !this.#isAbsent(join(this.#root, path))
+      )
+    })
   }
 
   #describeEntry(path: string): string {

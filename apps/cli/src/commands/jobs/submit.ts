@@ -19,6 +19,7 @@ import {
   type TaskInput,
   toAwaitedCampaigns,
   toExecutionLimits,
+  undoExpansions,
   warnAboutOtherCampaigns,
 } from '@askee/jobs'
 import { Command } from 'commander'
@@ -136,6 +137,6 @@ async function readNamedInputs(names: readonly string[], emit: Emit): Promise<Ta
       `there are ${paths.length} inputs, but askee submit sends at most ${MAX_CAMPAIGN_TASKS} tasks. askee run takes any number.`,
     )
   }
-  await refusePrivateInputs(paths, listNamedPaths(names), '.')
+  await refusePrivateInputs(paths, undoExpansions(listNamedPaths(names)), '.')
   return readInputs(paths, emit)
 }

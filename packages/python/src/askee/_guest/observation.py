@@ -39,6 +39,7 @@ from .callers import (
 )
 from .paths import (
     MAX_PATHS,
+    MODULE_PATTERN,
     PathLog,
     absolute_paths,
     as_text,
@@ -240,6 +241,7 @@ class Observer:
             # A missing folder counts as listed too, because the code may go on to create it.
             if is_listing:
                 self._record(path, options, is_missing=False, ignored=["glob"])
+                self._record_module_listing(as_text(path))
         text = as_text(path)
         if self.watched and (absolute := os.path.abspath(text or "/")) in self.watched:
             self.watched[absolute] = True
@@ -253,6 +255,16 @@ class Observer:
         if alias and name == "scandir":
             return replacements.AliasListing(result, os.fspath(given))
         return result
+
+    def _record_module_listing(self, path: str | None) -> None:
+        """Records that `pkgutil` lists a folder of sent code, which may lack a withheld module."""
+        caller = next(calling_frames())
+        if not path or path.startswith("/usr/") or caller.f_globals.get("__name__") != "pkgutil":
+            return
+        # It also lists each subfolder, but only to find `__init__.py`.
+        if getattr(caller.f_locals.get("importer"), "path", None) == path:
+            log = self._lasting if any(map(is_module_body, calling_frames())) else self._current
+            log.add_listing(self._to_reported(path), MODULE_PATTERN)
 
     def _record_opening(self, path: object, options: dict[str, object], intent: str) -> None:
         """Records a miss if the code is about to create a file, and would have used an existing one."""

@@ -13,6 +13,8 @@ import os
 MAX_PATHS = 10_000
 #: Joins a listed folder and the pattern of a glob, as in `data//*.csv`. No normalized path has it inside.
 PATTERN_SEPARATOR = "//"
+#: Stands for the pattern of a listing that seeks only modules.
+MODULE_PATTERN = ":modules"
 #: The folder of a function's code, within the task's folder.
 _CODE_FOLDER = ".askee"
 
