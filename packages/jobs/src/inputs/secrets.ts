@@ -55,9 +55,11 @@ const PRIVATE_KEY = /-----BEGIN [A-Z ]{0,20}PRIVATE KEY(?: BLOCK)?-----(?:\s|\\[
 /** Matches a setting such as `DB_PASSWORD=value` or `"api_key": "value"`, for which secretlint has no rule. */
 const ASSIGNMENT =
   /(?:(?<password>pass(?:word|wd|phrase)|(?:db|ftp|mail|smtp|sql)_(?:pass|pwd)|uid=[\w@.-]{1,60}; ?pwd)|(?<strict>secret(?:[_.-]?key)?)|(?<!(?:page|next|cursor|continuation|sync)[_-]?)token|(?:api|access|private|account|licen[sc]e)[_.-]?key|(?<![a-z])(?<vague>key|pass|pwd))\\?["']?\]?[ \t]{0,40}(?:[:=]|<-|=>)[ \t]{0,4}(?<quote>\\?["'])?(?<value>[^\s"'\\]{4,2000})/gi
-/** Matches a password in XML, and a token in an HTTP header. */
+/** Matches a password in XML or in a command's option, and a token in an HTTP header. */
 const MARKED_SECRET =
-  /<password>([^\s<]{4,200})<\/|\bauthorization\W{1,6}(?:bearer|token|basic) ([\w.~+/=-]{16,})/gi
+  /(?:<password>|--(?:[a-z]+-)?password[ =]["']?(?=\S*\d))([^\s<"']{4,200})|\bauthorization\W{1,6}(?:bearer|token|basic) ([\w.~+/=-]{16,})/gi
+/** Matches the header of a table of logins, such as a password manager exports. */
+const LOGIN_TABLE = /^(?=[^\n]{0,500}(?:user|login))[^\n]{0,500}[,;\t_]"?password"?[,;\t\r\n]/i
 /** Matches the password in a URL. secretlint knows only some schemes, and only passwords without punctuation. */
 const URL_PASSWORD = /[a-z]{3}\d?:\/\/[\w.%-]{0,99}:([^\s/@"',]{3,99})@[a-z\d][a-z\d.-]/g
 /** Matches a value that refers to another, that the reader must replace, or that is a measurement. */
@@ -87,7 +89,13 @@ export async function containsSecret(source: string): Promise<boolean> {
   const text = orUndefined(() => readBeginning(source)) ?? ''
   const name = basename(source).replace(COPY_MARK, '')
   const mayBeKey = text.length <= MAX_KEY_FILE_LENGTH && SUSPICIOUS_NAME.test(name) && !PUBLIC_KEY.test(text)
-  if ((mayBeKey && RANDOM_WORD.test(text)) || PRIVATE_KEY.test(text) || assignsSecret(text, name)) return true
+  if (
+    (mayBeKey && RANDOM_WORD.test(text)) ||
+    PRIVATE_KEY.test(text) ||
+    LOGIN_TABLE.test(text) ||
+    assignsSecret(text, name)
+  )
+    return true
   secretlint ??= loadSecretlint()
   return (await secretlint)(text)
 }
