@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { rmSync, utimesSync } from 'node:fs'
+import { mkdirSync, rmSync, utimesSync } from 'node:fs'
 import { digestOf, utf8 } from '@askee/core'
 import { encodeProgramInput } from '@askee/wasi'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -83,4 +83,18 @@ it('CMP-9 a result of release 0.7.0 is reused, although its key lacks the order 
   write('out/.askee-run.jsonl', `${JSON.stringify(['a', entry])}\n`)
   expect(await run(['a'], '--files', at('x'), at('y'))).toMatchObject({ code: 0 })
   expect(agent.requests).toEqual([])
+})
+
+it('CMP-27 a new output folder causes no work, and reaches only new tasks', async () => {
+  const { run, at, agent } = await createFixture({ a: '1', b: '2' })
+  const before = process.cwd()
+  process.chdir(at('.'))
+  onTestFinished(() => process.chdir(before))
+  await run(['a'], '--env', 'TO=spectra')
+  mkdirSync(at('spectra'))
+  await run(['a', 'b'], '--env', 'TO=spectra')
+  const counts = agent.requests.map(({ inputs }) =>
+    inputs.map((input) => atob((input as { base64: string }).base64).split('spectra').length - 1),
+  )
+  expect(counts).toEqual([[1], [2]])
 })

@@ -5,6 +5,7 @@ import * as fc from 'fast-check'
 import { expect, it, onTestFinished } from 'vitest'
 import { DEFAULT_RUN_OPTIONS, type RunOptions } from '../src/options.ts'
 import { bindTemplates, type FilledTemplate, fillFile } from '../src/parameters/file-template.ts'
+import { ConditionSource } from '../src/planning/conditions.ts'
 import { planJob } from '../src/planning/plan.ts'
 
 const TABLE = 'case,mass,Run Label,file\nc1,1.5,$& {mass},a.dat\nc2,2,x,b.dat\n'
@@ -26,7 +27,12 @@ async function plan(files: Record<string, string>, options: Partial<RunOptions>,
     context,
   )
   return definitions.map((job) => {
-    const { files = [], folders = [], stdin } = invocation.programInput(job, job.input.read())
+    const input = invocation.programInput(job, job.input.read())
+    const {
+      files = [],
+      folders = [],
+      stdin,
+    } = invocation.withConditions(input, new ConditionSource(invocation, 1).create())
     const texts = files.map(({ path, bytes }) => [path, Buffer.from(bytes).toString('latin1')])
     const piped = stdin?.byteLength ? [['stdin', String(stdin)]] : []
     return Object.fromEntries([...texts, ...folders.map((path) => [path, 'folder']), ...piped])
@@ -92,6 +98,20 @@ it.each([
   [{ template: ['{file}=a.dat'], files: ['a.dat'] }, 'a.dat'],
 ])('CMP-27 refuses %j', async (options, message) => {
   await expect(plan({}, { params: 't.csv', ...options })).rejects.toThrow(message)
+})
+
+it('CMP-27 gives tasks the output folders that the job mentions, without their content', async () => {
+  const settings = 'root = output/run\nsave "spectra" data/x logs'
+  const folders = {
+    'output/run/old.dat': '1',
+    'spectra/.gitkeep': '',
+    'data/x': '1',
+    'results/': '',
+    'logs/': '',
+  }
+  expect(await plan({ 'm.in': settings, ...folders }, { files: ['m.in'], absent: ['logs'] })).toEqual([
+    { 'm.in': settings, 'output/run': 'folder', spectra: 'folder' },
+  ])
 })
 
 it('CMP-27 sends an empty folder that the user names', async () => {

@@ -96,7 +96,7 @@ export class NativeRunner {
       env: { ...(this.#isPython && { ...PYTHON_ENV, PYTHONPATH }), ...env },
       stdin,
       files,
-      folders,
+      folders: [...(folders ?? []), ...invocation.outputFolders],
       shared: common.mounted,
       sourceOf: (path) => (inputPaths.includes(path) && task.input.path) || common.sourceOf(path),
       outsideNames: [...new Set(outside.map(({ path }) => path.split('/')[0] ?? ''))],

@@ -1,5 +1,5 @@
 /**
- * What a task takes from the moment at which it is first run: random numbers, the date and the time zone. They are stored with
+ * What a task takes from the moment at which it is first run: random numbers, the date, the time zone and empty output folders. They are stored with
  * the task and are no part of its key, so a continued job keeps its results, and a repetition gives the same output.
  */
 import { createHash } from 'node:crypto'
@@ -12,6 +12,12 @@ import type { RunRecordEntry } from '../results/record.ts'
 import { findTimeZone } from './time-zone.ts'
 
 export type TaskConditions = Omit<NonNullable<RunRecordEntry['conditions']>, 'work'>
+
+interface Program {
+  /** The program's local path. */
+  readonly location: string
+  readonly outputFolders: readonly string[]
+}
 
 const SECOND_MS = 1000
 /** The digest of each program's path, and the end of the time that its tasks have. */
@@ -54,13 +60,14 @@ export class ConditionSource {
   /** The start of the earlier tasks, in seconds. */
   readonly #taken: ReadonlySet<number>
   readonly #zone = findTimeZone()
+  readonly #folders: string[] | undefined
   #next = 0
 
-  /** @param program the program's local path */
-  constructor(program: string, count: number, earlier: Iterable<RunRecordEntry> = []) {
+  constructor({ location, outputFolders }: Program, count: number, earlier: Iterable<RunRecordEntry> = []) {
+    this.#folders = outputFolders.length > 0 ? [...outputFolders] : undefined
     const dates = [...earlier].flatMap(({ conditions }) => conditions?.date ?? [])
     this.#taken = new Set(dates.filter((date) => this.#isToday(date)).map(toSeconds))
-    this.#reserve = () => spreadDates(reserveSeconds(program, this.#now, count), count + this.#taken.size)
+    this.#reserve = () => spreadDates(reserveSeconds(location, this.#now, count), count + this.#taken.size)
   }
 
   create(): TaskConditions {
@@ -69,7 +76,12 @@ export class ConditionSource {
     // More tasks than the day has seconds must share some.
     while (this.#taken.has(toSeconds(date)) && this.#dateOf(1) - this.#dateOf(0) === SECOND_MS)
       date = this.#dateOf(this.#next++)
-    return { seed: toHex(systemRandom.bytes(8)), date, zone: this.#zone }
+    return {
+      seed: toHex(systemRandom.bytes(8)),
+      date,
+      zone: this.#zone,
+      ...(this.#folders && { folders: this.#folders }),
+    }
   }
 
   /**
@@ -79,7 +91,9 @@ export class ConditionSource {
   resume(entry: RunRecordEntry | undefined, work: string): TaskConditions {
     // The work is empty if a large input was tried on this computer without being hashed.
     if (entry?.conditions === undefined || ![work, ''].includes(entry.conditions.work)) return this.create()
-    const { conditions, campaign, idempotencyKey } = entry
+    const { campaign, idempotencyKey, failure } = entry
+    // The task may have failed for a folder that has been created or declared absent since.
+    const conditions = failure ? { ...entry.conditions, folders: this.#folders } : entry.conditions
     const wasSent = campaign !== '' || idempotencyKey !== undefined
     return wasSent || this.#isToday(conditions.date)
       ? conditions

@@ -42,6 +42,7 @@ export interface TaskCommandBuilderInit {
   readonly results?: readonly string[] | undefined
   readonly returns?: readonly string[] | undefined
   readonly fileTemplates: FileTemplates
+  readonly outputFolders: readonly string[]
   readonly common: CommonFiles
   readonly context: JobContext
   readonly readsFileTimes?: boolean
@@ -82,6 +83,8 @@ export class TaskCommandBuilder {
   readonly name: string
   /** Identifies the program among those of this computer. */
   readonly location: string
+  /** The empty folders that new tasks get. Their keys do not cover them. */
+  readonly outputFolders: readonly string[]
   readonly common: CommonFiles
   readonly parameters: readonly string[]
   /** The paths in a task of the files that are filled in, and their local paths. */
@@ -108,6 +111,7 @@ export class TaskCommandBuilder {
     this.#init = init
     this.name = init.program.script ?? init.program.args[0] ?? ''
     this.location = resolve(init.context.root, this.name)
+    this.outputFolders = init.outputFolders
     this.common = init.common
     this.parameters = init.parameters
     this.templatePaths = init.fileTemplates.filled.map(({ path }) => path)
@@ -341,7 +345,8 @@ export class TaskCommandBuilder {
     if (this.#init.program.script === FUNCTION_SCRIPT) return { ...input, date: TIMER_START }
     const { seed, date, zone } = conditions
     const env = this.#init.completeEnvironment(zone, input.env)
-    return { ...input, env, date, seed: Buffer.from(seed, 'hex') }
+    const folders = [...(input.folders ?? []), ...listFree(conditions.folders ?? [], input.files)]
+    return { ...input, env, date, folders, seed: Buffer.from(seed, 'hex') }
   }
 
   /** Warns about each argument that names a local file which is not sent with the task. */
@@ -367,6 +372,11 @@ export class TaskCommandBuilder {
 function fixedFolderOf(template: ArgumentTemplate): string {
   const end = template.findIndex((part) => typeof part !== 'string')
   return dirname(`${template.slice(0, end < 0 ? undefined : end).join('')}name`)
+}
+
+/** Returns the folders whose paths no file of a task has taken. */
+function listFree(folders: readonly string[], files: readonly ProgramFile<unknown>[] = []): string[] {
+  return folders.filter((folder) => !files.some(({ path }) => `${folder}/`.startsWith(`${path}/`)))
 }
 
 /** For `a/b/c`, returns `a` and `a/b`. */

@@ -14,16 +14,17 @@ import { findProgram, type ProgramToRun } from '../program/find.ts'
 import { readModule } from '../program/read.ts'
 import { createAliasFiles } from '../python/aliases.ts'
 import { OMITTED_PACKAGE_EXIT_CODE, omitPackages } from '../python/archive.ts'
-import { hasStandIns, replaceStandInsByGeneration } from '../python/launcher.ts'
+import { FUNCTION_SCRIPT, hasStandIns, replaceStandInsByGeneration } from '../python/launcher.ts'
 import { findRuntimeLicenses } from '../python/licenses.ts'
 import { listUnreachablePackages } from '../python/packages.ts'
 import { isDefaultRuntime } from '../python/runtime.ts'
 import { CopyRecord } from '../results/copy-record.ts'
 import { ResultDestinations } from '../results/destinations.ts'
 import { isPlainResultsTable } from '../results/table.ts'
-import { listMovedFiles } from '../results/unsent-paths.ts'
+import { createAbsenceTest, listMovedFiles } from '../results/unsent-paths.ts'
 import { generateJobs, isParameterUsedAsInput, type JobDefinition } from './combinations.ts'
 import { TaskCommandBuilder } from './invocation.ts'
+import { findOutputFolders } from './output-folders.ts'
 import { completeScriptEnvironment, createProgramCompleter } from './program-environment.ts'
 
 /** The WebAssembly module of a job, and how it is used. */
@@ -109,7 +110,22 @@ export async function planJob(
     inlineBytes: parameters.length > 0 ? MAX_INLINE_INPUT_BYTES / 2 : MAX_INLINE_FILE_BYTES,
   }
   const common = await CommonFiles.find(files, context)
+  const isObserved = hasStandIns(started.library) || started.code.length === 0
+  const mentions = {
+    texts: [
+      ...(started.code.length === 0 ? [module] : []),
+      Buffer.from([...args, ...Object.values(env)].join(' ')),
+    ],
+    files: [...filled, ...common.files]
+      .map(({ source }) => source)
+      .toSpliced(0, 0, ...listOwnPaths(jobs.slice(0, 1))),
+  }
+  const isAbsent = createAbsenceTest(resolve(context.root), options.absent ?? [])
+  const skips = (folder: string): boolean => isAbsent(folder) || common.skips(folder)
+  // A task that is not observed would find such a folder empty, and not fail. The window's folder is not the user's.
+  const hasFolders = isObserved && context.inputRoot === undefined && started.script !== FUNCTION_SCRIPT
   const invocation = new TaskCommandBuilder({
+    outputFolders: hasFolders ? findOutputFolders(resolve(context.root), mentions, skips) : [],
     program: started,
     args,
     env,
@@ -145,7 +161,7 @@ export async function planJob(
   const whole = {
     program,
     source,
-    isObserved: isPythonScript || !source.isInterpreter,
+    isObserved,
     isPythonScript,
     shared: await common.image(undefined, aliases),
     keyedShared: await common.imageWithLibrary(

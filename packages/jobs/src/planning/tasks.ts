@@ -87,7 +87,7 @@ export async function buildPlannedTasks(
   const image = plan.shared && (await hashSharedImage(plan.keyedShared ?? plan.shared, emit))
   const directory = outputDir && realpathSync(outputDir)
   const bySource = new Map(record.entries.values().map((entry) => [entry.source, entry]))
-  const conditionSource = new ConditionSource(invocation.location, jobs.length, record.entries.values())
+  const conditionSource = new ConditionSource(invocation, jobs.length, record.entries.values())
   /** @param chosen the conditions with which the input has been sent already */
   const identify = (job: JobDefinition, keyedDigest: string, fileOrder: string, chosen?: TaskConditions) => {
     const unordered = image === undefined ? keyedDigest : `${keyedDigest},${image}`

@@ -25,7 +25,13 @@ const entrySchema = z.object({
   key: z.string(),
   /** The task's seed, start date and time zone, and the digest of the program and input for which they were chosen. */
   conditions: z
-    .object({ work: z.string(), seed: z.hex().length(16), date: z.number().nonnegative(), zone: z.string() })
+    .object({
+      work: z.string(),
+      seed: z.hex().length(16),
+      date: z.number().nonnegative(),
+      zone: z.string(),
+      folders: z.array(z.string()).optional(),
+    })
     .optional(),
   /** The verification options in `key`. */
   verification: z.object({ f: z.number(), engines: z.string(), assurance: z.string() }).optional(),

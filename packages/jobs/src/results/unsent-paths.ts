@@ -433,7 +433,7 @@ export function listMovedFiles({ mounted }: CommonFiles, root: string): MountedF
 }
 
 /** Returns a test of whether an absolute path, or a folder above it, matches one of the patterns. */
-function createAbsenceTest(root: string, patterns: readonly string[]): (path: string) => boolean {
+export function createAbsenceTest(root: string, patterns: readonly string[]): (path: string) => boolean {
   // The working directory's own name is no pattern.
   const fromRoot = (path: string): string => relative(root, resolve(root, path)).replaceAll(sep, '/') || '.'
   const tests = patterns

@@ -108,7 +108,7 @@ export async function runLocally(
   const first = wanted === undefined ? 0 : findTask(tasks, wanted)
   const chosen = all === true ? jobs : jobs.slice(first, first + 1)
   const encode = await createInputEncoder(plan.task.kind, invocation)
-  const conditionSource = new ConditionSource(invocation.location, chosen.length)
+  const conditionSource = new ConditionSource(invocation, chosen.length)
   const executeTask = await createTaskRunner(plan, emit)
   const outcomes: ResultsTableRow['entry'][] = tasks.map((task) =>
     findVerifiedEntry(task, record, outputDir ?? ''),

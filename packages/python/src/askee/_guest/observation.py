@@ -236,6 +236,9 @@ class Observer:
             result = function(path, *args[1:], **options)
         except FileNotFoundError:
             self._record(path, options, is_missing=True, ignored=WRITERS if name.endswith("stat") else ())
+            if name == "open" and intent_of_open(args, options) != "read":
+                # A file cannot be created because its folder is missing.
+                self._record(os.path.dirname(as_text(path) or ""), options, is_missing=True)
             raise
         finally:
             # A missing folder counts as listed too, because the code may go on to create it.
