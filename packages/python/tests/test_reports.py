@@ -92,6 +92,22 @@ class Reports(unittest.TestCase):
         modules["started"] = "import time\nAT = time.time()"
         self.assertEqual(run(script, **modules), ["1 1 1 1 0 0 0", "1 1"])
 
+    def test_a_named_folder_exists_although_it_is_empty_and_an_unsent_one_is_named(self):
+        script = """
+            os.mkdir("output")
+            def save(name):
+                try:
+                    open(f"output/{name}", "w").close()
+                except OSError:
+                    return None
+                return os.listdir("output")
+            print(askee.map(save, ["a", "b"], files=["output"], local=True, batch_size=2).values())
+            print(next(unchecked(save, ["a"])).error)
+        """
+        values, error = run(script)
+        self.assertEqual(values, "[['a'], ['b']]")
+        self.assertIn("looked for 'output', which exists on this computer but was not sent", error)
+
     def test_a_path_that_the_call_creates_and_removes_is_not_missed(self):
         script = """
             import shutil

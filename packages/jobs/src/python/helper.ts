@@ -177,8 +177,11 @@ class PythonHelper {
 /** Returns the path in a task and here of each file that `files=` sends, and the warnings about those that it does not. */
 async function listFiles({ root, named }: z.infer<typeof filesSchema>) {
   const warnings: string[] = []
-  const { files } = await CommonFiles.find({ names: named, isFunction: true }, createContext(root, warnings))
-  return { files: files.map(({ path, source }) => [path, source]), warnings }
+  const { files, emptyFolders } = await CommonFiles.find(
+    { names: named, isFunction: true },
+    createContext(root, warnings),
+  )
+  return { files: files.map(({ path, source }) => [path, source]), folders: emptyFolders, warnings }
 }
 
 function createContext(root: string, warnings: string[] = []): JobContext {

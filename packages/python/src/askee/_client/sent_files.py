@@ -10,20 +10,22 @@ from pathlib import Path
 from .._campaign import Result
 from .._guest.paths import MAX_PATHS
 from .._guest.variables import ALL_VARIABLES
+from .._guest.wire import FOLDERS_FILE
 from .._limits import warn_without_raising
 from .._shipping.files import File, absolute_path, item_path
 from .helper import ask
 from .rejections import reject
 
 
-def user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
+def user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path | bytes]:
     """Returns the given files and the folders' files that hold no secret, by their names in a task."""
     if not paths:
         return {}
     answer = ask("files", "askee/cannot-read", **_describe_files(paths))
     for warning in answer["warnings"]:
         warn_without_raising(warning)
-    return {name: Path(source) for name, source in sorted(answer["files"])}
+    folders = {FOLDERS_FILE: "\0".join(answer["folders"]).encode()} if answer["folders"] else {}
+    return {name: Path(source) for name, source in sorted(answer["files"])} | folders
 
 
 class UnsentPaths:

@@ -11,7 +11,7 @@ from .batch import Batch
 from .isolation import SharedState
 from .observation import observer
 from .report import describe_exception
-from .wire import ALIASES_FILE, ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY, dump_answers
+from .wire import ALIASES_FILE, ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY, create_folders, dump_answers
 
 #: The descriptors that open files can have. In the sandbox, 0 to 3 are the standard streams and root folder.
 _FILE_DESCRIPTORS = range(4, 1024)
@@ -22,6 +22,7 @@ def main() -> None:
     # The path is resolved now, because the initializer may change the working folder.
     answer_path = os.path.abspath(ANSWER_FILE)
     stand_ins.install()
+    create_folders()
     _install_observer()
     try:
         batch = Batch(sys.stdin.buffer.read())

@@ -14,6 +14,7 @@ change of the pickled fields, or of their order, makes jobs start again, and nee
 from __future__ import annotations
 
 import io
+import os
 import pickle
 from collections.abc import Callable, Iterable
 from types import CellType
@@ -39,6 +40,8 @@ Fields = tuple[Any, ...]
 #: An optional file that maps absolute paths of the researcher's computer to paths in the task. It holds a
 #: dict, encoded by `codec`. Keys do not cover it.
 ALIASES_FILE = ".askee/aliases"
+#: Lists the empty folders of `files=`, separated by NUL.
+FOLDERS_FILE = ".askee/folders"
 
 
 class Envelope(NamedTuple):
@@ -277,3 +280,11 @@ class Answer(NamedTuple):
 
 def dump_answers(answers: Iterable[Answer]) -> bytes:
     return codec.dumps([answer.to_fields() for answer in answers])
+
+
+def create_folders() -> None:
+    """Creates the folders that `FOLDERS_FILE` lists."""
+    if os.path.exists(FOLDERS_FILE):
+        with open(FOLDERS_FILE, "rb") as file:
+            for path in file.read().decode().split("\0"):
+                os.makedirs(path, exist_ok=True)

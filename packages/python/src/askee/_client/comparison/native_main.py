@@ -47,6 +47,7 @@ def main(seed_offset: int, seconds: float) -> None:
     # joblib and the pools must work in this process, because others would lack the audit hooks below.
     os.environ["JOBLIB_MULTIPROCESSING"] = "0"
     stand_ins.install_pools()
+    wire.create_folders()
     _hide_own_entries()
     _relocate_caller()
     _protect_files(scratch)
