@@ -16,4 +16,4 @@ export {
   tryIndexProgramOutput,
 } from './output-index.ts'
 export { type PreparedTask, type PrepareOptions, prepareTask, resizePythonTask } from './prepare.ts'
-export { extractReport, type TaskReport } from './report.ts'
+export { extractReport, LIBRARY_VARIABLE, type TaskReport } from './report.ts'

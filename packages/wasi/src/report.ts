@@ -9,7 +9,7 @@ const MAX_REPORTED_PATHS = 10_000
 const FINDING =
   /^\.askee-report\/(?:(date|clock|stdin)|(missed|made|listed|moved|left|variables|getenv)-((?:[0-9a-f]{2}){1,500}))$/
 /** The variables that compiled programs' libraries read. A task has its own locale, time zone, folders and terminal. */
-const LIBRARY_VARIABLE = new RegExp(
+export const LIBRARY_VARIABLE = new RegExp(
   `^(?:${[
     '(?:ASKEE|FORT|LC|RUST)_.*|NO_STOP_MESSAGE|DEFAULT_UTF8|GODEBUG|GOROOT|GOTRACEBACK',
     'LANG|LANGUAGE|NLSPATH|MSGVERB|TZ|ZONEINFO|PWD|TMPDIR|TMP|TEMP|TEMPDIR',

@@ -24,15 +24,15 @@ it('WSM-12 a compiled program that Python sends has its time zone and a home, an
   const env = {
     ...process.env,
     ...{ PYTHONPATH: join(PYTHON_PACKAGE_PATH, 'src'), ASKEE_COMMAND: ASKEE_BIN_PATH },
-    ...{ TZ: 'JST-9', UNSENT: '1' },
+    ...{ TZ: 'JST-9', NO_COLOR: '1', UNSENT: '1' },
   }
   const script = `import askee
 options = dict(purpose="${TEST_CONSENT_PURPOSE}", f=0, data="requester")
-for result in sorted(askee.map("p.wasm", ["HOME", "UNSENT"], **options), key=lambda one: one.index):
+for result in sorted(askee.map("p.wasm", ["HOME", "NO_COLOR", "UNSENT"], **options), key=lambda one: one.index):
     print(result.error or result.stdout.decode())`
   writeFileSync(join(cwd, 'p.c'), PROGRAM)
   writeFileSync(join(cwd, 'script.py'), script)
   await promisify(execFile)(process.execPath, [ASKEE_BIN_PATH, 'cc', 'p.c', '-o', 'p.wasm'], { cwd })
   const { stdout } = await promisify(execFile)('python3', ['-B', 'script.py'], { cwd, env })
-  expect(stdout).toMatch(/^\/home JST\n.* read the environment variable UNSENT/)
+  expect(stdout).toMatch(/^\/home JST\nunset JST\n.* read the environment variable UNSENT/)
 })

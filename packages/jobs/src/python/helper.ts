@@ -170,6 +170,10 @@ class PythonHelper {
     }
     const paths = this.#jobs.get(key)
     const files = { input, own, created: report.created, itemFolders: new Map(itemFolders) }
+    if (paths?.isForProgram && report.variables.length > 0) {
+      const { LIBRARY_VARIABLE } = await import('@askee/wasi')
+      report.variables = report.variables.filter((name) => !LIBRARY_VARIABLE.test(name))
+    }
     return paths && { explanation: paths.judge(report, files) }
   }
 }

@@ -127,6 +127,10 @@ export class UnsentPaths {
     }
   }
 
+  get isForProgram(): boolean {
+    return this.#code.type === 'program'
+  }
+
   /**
    * Returns why a task's result must be rejected, as in "looked for a.csv, which …", or undefined if it lacked nothing.
    * @param report its `variables` must be only those that are set on this computer

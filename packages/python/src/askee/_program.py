@@ -9,7 +9,7 @@ from ._errors import AskeeError
 _EXIT, _STDOUT, _STDERR, _FILE = range(4)
 #: The names of its empty files are a task's findings, as in packages/wasi/src/report.ts.
 _REPORT_FOLDER = ".askee-report/"
-_FINDING = re.compile(r"\.askee-report/(missed|made|listed|variables)-((?:[0-9a-f]{2}){1,500})")
+_FINDING = re.compile(r"\.askee-report/(missed|made|listed|variables|getenv)-((?:[0-9a-f]{2}){1,500})")
 
 
 @dataclass
@@ -25,7 +25,8 @@ class ProgramOutput:
     missed_variables: dict[str, None] = field(default_factory=dict)
 
     def add_finding(self, kind: str, path: str) -> None:
-        paths = {"listed": self.listed_folders, "variables": self.missed_variables}.get(kind, self.missed_paths)
+        variables = dict.fromkeys(("variables", "getenv"), self.missed_variables)
+        paths = {"listed": self.listed_folders, **variables}.get(kind, self.missed_paths)
         if kind == "made":
             # A compiled program may test for a folder before it creates it.
             paths.pop(path, None)
